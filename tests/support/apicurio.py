@@ -9,7 +9,7 @@ import urllib.request
 
 from cairn_process import CACHE, free_port
 from needs import lacks_client, need_clients, skip
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 
 class Apicurio:
@@ -21,12 +21,12 @@ class Apicurio:
         body = {"schema": schema if isinstance(schema, str) else json.dumps(schema), "schemaType": kind}
         request = urllib.request.Request(f"{self.url}/subjects/{urllib.parse.quote(subject, safe='')}/versions", json.dumps(body).encode(),
                                          {"Content-Type": "application/vnd.schemaregistry.v1+json"})
-        with urllib.request.urlopen(request, timeout=60) as response:
+        with urllib.request.urlopen(request, timeout=WAIT_SECONDS) as response:
             return json.load(response)["id"]
 
     def responds(self):
         try:
-            urllib.request.urlopen(f"{self.url}/subjects", timeout=30).close()
+            urllib.request.urlopen(f"{self.url}/subjects", timeout=WAIT_SECONDS).close()
         except (urllib.error.URLError, TimeoutError):
             return False
         return True
@@ -43,7 +43,7 @@ def apicurio(folder):
     with (folder / "apicurio.log").open("w") as log, subprocess.Popen(command, cwd=folder, stdout=log, stderr=log) as process:
         try:
             registry = Apicurio(port)
-            wait_until(registry.responds, 180, "the start of Apicurio")
+            wait_until(registry.responds, "the start of Apicurio")
             yield registry
         finally:
             process.kill()

@@ -4,12 +4,12 @@ import contextlib
 import time
 
 from steady_clients import SteadyConsumer, SteadyProducer
-from waiting import wait_until
+from waiting import wait_for_records, wait_until
 
 
 def await_writes(producer, count=3):
     since = time.monotonic()
-    wait_until(lambda: producer.has_written(since, count), 30, f"writes to all partitions; errors: {producer.errors[:3]}")
+    wait_until(lambda: producer.has_written(since, count), f"writes to all partitions; errors: {producer.errors[:3]}")
 
 
 @contextlib.contextmanager
@@ -24,4 +24,4 @@ def audited_producer(library, cluster, partitions):
     values = producer.values()
     assert len(values) == len(producer.records), "two records were acknowledged with one offset"
     with SteadyConsumer(library, cluster.bootstrap, "t", partitions) as consumer:
-        wait_until(lambda: consumer.has_read(values), 20, "all acknowledged records")
+        wait_for_records(lambda: consumer.has_read(values), "all acknowledged records")

@@ -62,7 +62,7 @@ def await_backup(cairn, url):
                    for cluster in clusters for one in cluster["topics"])
     for topic in ("first-mark", "second-mark"):
         cairn("topic", "create", topic)
-        wait_for_records(lambda topic=topic: has(topic) or time.sleep(1), 90, f"an exact point with {topic}")
+        wait_for_records(lambda topic=topic: has(topic) or time.sleep(1), f"an exact point with {topic}")
 
 
 def check_orders(cairn):

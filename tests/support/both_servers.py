@@ -10,7 +10,7 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer
 from cairn_process import CAIRN, Cairn, run
 from clusters import temporary_cluster
 from kafka_process import Kafka
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 SERVERS = pytest.mark.parametrize("server", [Cairn, Kafka], ids=["cairn", "kafka"])
 SMALL = {"offsets_topic_num_partitions": 1, "transaction_state_log_num_partitions": 1, "min_insync_replicas": 1}
@@ -41,7 +41,7 @@ def wait_for_isr(cluster, topic, brokers):
         with contextlib.suppress(KafkaException, KeyError):
             partition = admin.list_topics(topic, timeout=2).topics[topic].partitions[0]
             return set(partition.isrs) == brokers and partition.leader in brokers and partition.leader
-    return wait_until(leader, 120, f"the ISR {brokers}")
+    return wait_until(leader, f"the ISR {brokers}")
 
 
 class NumberProducer:
@@ -60,7 +60,7 @@ class NumberProducer:
             time.sleep(pause)
         return self
 
-    def flush(self, seconds=120):
+    def flush(self, seconds=WAIT_SECONDS):
         """Returns all numbers so far, which must be acknowledged."""
         assert self.producer.flush(seconds) == 0 and not self.errors, self.errors[:3]
         return list(range(self.sent))
@@ -87,14 +87,14 @@ def assigned_consumer(cluster, topic, partitions=1, offset=OFFSET_BEGINNING, **s
     return contextlib.closing(consumer)
 
 
-def read_until(consumer, last, seconds=120):
+def read_until(consumer, last, seconds=WAIT_SECONDS):
     """The numbers up to `last`, in the order of their arrival."""
     numbers = []
 
     def has_read_all():
         numbers.extend(int(message.value()) for message in consumer.consume(10_000, 0.02) if not message.error())
         return set(last) <= set(numbers)
-    wait_for_records(has_read_all, seconds, "the last record")
+    wait_for_records(has_read_all, "the last record", seconds)
     return numbers
 
 

@@ -14,7 +14,7 @@ import urllib.request
 
 from cairn_process import free_port
 from needs import need_clients
-from waiting import TimedOut, wait_for_records, wait_until
+from waiting import WAIT_SECONDS, TimedOut, wait_for_records, wait_until
 
 CHROMIUM = pathlib.Path(shutil.which("chromium") or "/usr/bin/chromium")
 CHROMEDRIVER = pathlib.Path(shutil.which("chromedriver") or "/usr/bin/chromedriver")
@@ -22,7 +22,6 @@ FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--d
          "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--no-proxy-server",
          "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--window-size=1440,1000"]
 TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"
-TIMEOUT = 60  # seconds
 # The page changed between the search for an element and the action on it.
 TRANSIENT_ERRORS = ("stale element reference", "element click intercepted", "element not interactable")
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -43,7 +42,7 @@ class Browser:
     def call(self, path, **body):
         request = urllib.request.Request(self.address + path, json.dumps(body).encode(), {"Content-Type": "application/json"})
         try:
-            with DIRECT.open(request, timeout=2 * TIMEOUT) as response:
+            with DIRECT.open(request, timeout=2 * WAIT_SECONDS) as response:
                 return json.load(response)["value"]
         except urllib.error.HTTPError as error:
             raise AssertionError(f"WebDriver {path}: {json.load(error)['value']['message']}") from None
@@ -62,7 +61,7 @@ class Browser:
 
     def wait(self, condition, what, wait=wait_until):
         try:
-            return wait(condition, TIMEOUT, what)
+            return wait(condition, what)
         except AssertionError as failure:
             kind = TimedOut if isinstance(failure, TimedOut) else AssertionError
             raise kind(f"{failure}; the page shows: {self.evaluate('document.body.innerText')[:2000]}") from None
@@ -117,7 +116,7 @@ class Browser:
     def downloaded(self, name):
         """Chromium may create an empty file before it moves the content there."""
         path = self.downloads / name
-        return wait_until(lambda: path.exists() and path.read_text(), TIMEOUT, f"the download of {name}")
+        return wait_until(lambda: path.exists() and path.read_text(), f"the download of {name}")
 
     def take_log(self):
         """Errors and warnings since the last call, as (source, message). Policy violations are among them."""
@@ -149,7 +148,7 @@ def chromium():
         driver = subprocess.Popen([CHROMEDRIVER, f"--port={port}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                                   process_group=0, env={**os.environ, "TMPDIR": folder})
         try:
-            wait_until(is_ready, TIMEOUT, "the start of chromedriver")
+            wait_until(is_ready, "the start of chromedriver")
             yield Browser(port, pathlib.Path(folder))
         finally:
             os.killpg(driver.pid, signal.SIGKILL)

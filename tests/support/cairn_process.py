@@ -12,7 +12,7 @@ import subprocess
 import threading
 import time
 
-from waiting import TimedOut
+from waiting import WAIT_SECONDS, TimedOut
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 LATEST_BUILD = max((ROOT / "build/release", ROOT / "build/test"),
@@ -75,7 +75,7 @@ class Cairn:
             "".join(f"{key}={value}\n" for key, value in self.settings.items()))
         return [self.program, "--config", self.directory / "server.properties"]
 
-    def start(self, prefix=(), environment=None, seconds=30):
+    def start(self, prefix=(), environment=None, seconds=WAIT_SECONDS):
         """Starts it and returns the seconds until it said it was ready."""
         began = time.monotonic()
         self.spawn(prefix, environment)
@@ -88,7 +88,7 @@ class Cairn:
             self.process = subprocess.Popen([*prefix, *self.command()], stdout=subprocess.PIPE, stderr=log,
                                             env={**os.environ, **(environment or {})})
 
-    def await_ready(self, seconds=30):
+    def await_ready(self, seconds=WAIT_SECONDS):
         readable, _, _ = select.select([self.process.stdout], [], [], seconds)
         line = self.process.stdout.readline().decode() if readable else ""
         if not line.startswith("ready "):
@@ -100,7 +100,7 @@ class Cairn:
     def log_tail(self, lines=30):
         return "\n".join(self.log.read_text(errors="replace").splitlines()[-lines:]) if self.log.exists() else ""
 
-    def stop(self, seconds=30):
+    def stop(self, seconds=WAIT_SECONDS):
         """SIGTERM; it must end by itself with 0."""
         self.process.send_signal(signal.SIGTERM)
         code = self.process.wait(seconds)
@@ -113,7 +113,7 @@ class Cairn:
             self.process.wait()
 
 
-def start_all(nodes, seconds=60):
+def start_all(nodes, seconds=WAIT_SECONDS):
     """All at once, for each waits for the others, and in vain where one does not start."""
     failures = []
 
@@ -134,7 +134,7 @@ def start_all(nodes, seconds=60):
         raise failures[0]
 
 
-def run(*command, stdin=None, seconds=120, check=True, **options):
+def run(*command, stdin=None, seconds=WAIT_SECONDS, check=True, **options):
     """Runs a command and returns what it printed; its failure is ours."""
     done = subprocess.run([str(part) for part in command], input=stdin, timeout=seconds, text=True,
                           capture_output=True, **options)

@@ -11,11 +11,10 @@ from clusters import Cluster
 from links import Links
 from mounts import fill, private_mounts
 from node_metrics import active_of, metric
-from waiting import TimedOut, poll, wait_for_records
+from waiting import WAIT_SECONDS, TimedOut, poll, wait_for_records
 from wire import Client
 
 SIZE, PARTITIONS = 3, 6
-PATIENCE = 240  # long enough for a machine that does other things too: what does not come by then never does
 SMALL_DISK = 768 << 20
 
 
@@ -103,7 +102,6 @@ def leaders_of(nodes, topic):
 
 class ChaosCluster(Cluster):
     topic, partitions = "chaos", PARTITIONS
-    start_seconds = PATIENCE
 
     def __init__(self, directory):
         super().__init__(directory, SIZE)
@@ -155,8 +153,8 @@ class ChaosCluster(Cluster):
         def healthy():
             last[0] = self.unhealthy()
             return last[0] is None
-        if not poll(healthy, PATIENCE):
-            raise TimedOut(f"not healthy {PATIENCE} s after the last fault: {last[0]}")
+        if not poll(healthy):
+            raise TimedOut(f"not healthy {WAIT_SECONDS} s after the last fault: {last[0]}")
         return time.monotonic() - began
 
 
@@ -166,7 +164,7 @@ def read_partition(cluster, index):
     if leader < 0:
         return None
     try:
-        client = Client(cluster.nodes[leader - 1].bootstrap, 30)
+        client = Client(cluster.nodes[leader - 1].bootstrap)
         try:
             known = client.latest_offset(cluster.topic, index) is not None
             return client.read_all(cluster.topic, index, 0, 1) if known else None
@@ -183,5 +181,5 @@ def read_log(cluster):
         log[index] = read_partition(cluster, index)
         return log[index] is not None
     for index in range(cluster.partitions):
-        wait_for_records(lambda: read(index), PATIENCE, f"reading partition {index}")
+        wait_for_records(lambda: read(index), f"reading partition {index}")
     return log

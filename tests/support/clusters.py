@@ -10,13 +10,12 @@ from cairn_process import Cairn, start_all
 from kafka_process import Kafka
 from needs import need_jars
 from node_metrics import active_of
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 
 class Cluster:
     """Nodes that are brokers and controllers. With three or more, topics have three replicas, and acks=all needs two.
     As a context manager it kills its nodes at the end, and prints the ends of their logs after a failure."""
-    start_seconds = 60
 
     def __init__(self, directory, size=3, implementation=Cairn, **overrides):
         self.directory = pathlib.Path(directory)
@@ -51,15 +50,15 @@ class Cluster:
     def id_of(self, node):
         return self.nodes.index(node) + 1
 
-    def active(self, among=None, seconds=60):
+    def active(self, among=None, seconds=WAIT_SECONDS):
         """The node that is the active controller. Only Cairn's nodes serve the metric."""
-        return wait_until(lambda: active_of(among or self.nodes), seconds, "one active controller")
+        return wait_until(lambda: active_of(among or self.nodes), "one active controller", seconds)
 
     def start(self):
         if self.implementation is Kafka:
             need_jars()
             self.format_kafka()
-        start_all(self.nodes, 240 if self.implementation is Kafka else self.start_seconds)
+        start_all(self.nodes)
         return self
 
     def format_kafka(self):

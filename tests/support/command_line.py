@@ -5,6 +5,7 @@ import json
 import subprocess
 
 from cairn_process import CAIRN
+from waiting import WAIT_SECONDS
 
 
 class Cli:
@@ -16,7 +17,7 @@ class Cli:
     def command(self, *words):
         return [str(word) for word in (self.program, "-b", self.bootstrap, *self.options, *words)]
 
-    def attempt(self, *words, stdin="", seconds=120):
+    def attempt(self, *words, stdin="", seconds=WAIT_SECONDS):
         """The CompletedProcess, whatever its exit code."""
         return subprocess.run(self.command(*words), input=stdin, capture_output=True, text=True, timeout=seconds)
 

@@ -9,7 +9,7 @@ import re
 import urllib.parse
 
 from cairn_process import ROOT
-from waiting import eventually
+from waiting import WAIT_SECONDS, eventually
 
 API = "/console/api/v1"
 SPECIFICATION = json.loads((ROOT / "src/console/openapi.json").read_text(encoding="utf-8"))
@@ -103,8 +103,8 @@ class Console:
     def request(self, method, target, body=None, headers=None):
         """Any HTTP request, unchecked. A header whose value is None is not sent."""
         usual = {"Cookie": self.cookie, "Content-Type": None if body is None else "application/json"}
-        connection = (http.client.HTTPSConnection("127.0.0.1", self.port, timeout=60, context=self.tls) if self.tls
-                      else http.client.HTTPConnection("127.0.0.1", self.port, timeout=60))
+        connection = (http.client.HTTPSConnection("127.0.0.1", self.port, timeout=WAIT_SECONDS, context=self.tls) if self.tls
+                      else http.client.HTTPConnection("127.0.0.1", self.port, timeout=WAIT_SECONDS))
         with contextlib.closing(connection):
             connection.request(method, target, body, {name: value for name, value in (usual | (headers or {})).items() if value})
             response = connection.getresponse()

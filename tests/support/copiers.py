@@ -46,7 +46,7 @@ def feed(cluster, topic, partition, count, rate):
 def assert_copied(bootstrap, topic, counts):
     """Waits until the topic has what `example` makes of so many lines of feed() in each partition, once and in order."""
     expected = [[f"P{p} LINE {i}" for i in range(count)] for p, count in enumerate(counts)]
-    poll(lambda: committed(bootstrap, topic, len(expected)) == expected or time.sleep(0.3), 120)
+    poll(lambda: committed(bootstrap, topic, len(expected)) == expected or time.sleep(0.3))
     for p, values in enumerate(committed(bootstrap, topic, len(expected))):
         is_exact = values == expected[p]  # pytest's own comparison of such long lists is slow
         assert is_exact, f"partition {p}: {first_difference(values, expected[p])}"

@@ -16,7 +16,7 @@ import tempfile
 from cairn_process import run
 from container_image import bases
 from debian_root import RELEASES, archive_of
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 NOWHERE = "http://127.0.0.1:9"  # what is missing is refused at once, and no registry is asked for it
 
@@ -35,7 +35,7 @@ def engine():
     try:
         wait_until(lambda: daemon.poll() is not None or
                    subprocess.run(["docker", "version"], env=environment, capture_output=True).returncode == 0,
-                   60, "the engine answers")
+                   "the engine answers")
         if daemon.poll() is not None:
             sys.exit(f"dockerd ended:\n{(directory / 'log').read_text()[-2000:]}")
         for image in bases():
@@ -43,7 +43,7 @@ def engine():
         yield environment
     finally:
         daemon.terminate()
-        daemon.wait(60)
+        daemon.wait(WAIT_SECONDS)
         for mounted in (directory / "run/netns").glob("*"):  # the engine leaves them
             subprocess.run(["umount", mounted])
         shutil.rmtree(directory, ignore_errors=True)

@@ -20,7 +20,7 @@ from cairn_process import CAIRN
 from command_line import Cli
 from group_wire import Group
 from transaction_wire import coordinator_of
-from waiting import TimedOut, wait_for_records, wait_until
+from waiting import WAIT_SECONDS, TimedOut, wait_for_records, wait_until
 from wire import array, data, record_batch, string
 
 USAGE_ERROR = 2
@@ -69,7 +69,7 @@ class Operator(Cli):
         result["findings"] = [finding for finding in result["findings"] if not self.ignores(finding)]
         return result
 
-    def await_diagnosis(self, subject, accepts, what, options=(), seconds=60):
+    def await_diagnosis(self, subject, accepts, what, options=(), seconds=WAIT_SECONDS):
         deadline = time.monotonic() + seconds
         while (result := self.diagnose(subject, *options))["findings"] is None or not accepts(result["findings"]):
             if time.monotonic() > deadline:
@@ -77,7 +77,7 @@ class Operator(Cli):
             time.sleep(0.25)
         return result
 
-    def expect(self, subject, code, *in_cause, options=(), after=(), seconds=60):
+    def expect(self, subject, code, *in_cause, options=(), after=(), seconds=WAIT_SECONDS):
         """Waits until the first finding has this code, and these texts in its cause. Only the codes in `after` may precede it."""
         def first(findings):
             return next((finding for finding in findings if finding["code"] not in after), None)
@@ -156,7 +156,7 @@ class NamedClient(wire.Client):
 
     def write(self, topic, partition=0, values=(b"record",), timestamp=None):
         batch = record_batch(values, timestamp)
-        wait_for_records(lambda: self.produce(topic, partition, batch)[0] == 0, 30, f"a write to {topic}-{partition}")
+        wait_for_records(lambda: self.produce(topic, partition, batch)[0] == 0, f"a write to {topic}-{partition}")
 
 
 class Member(Group):
@@ -165,7 +165,7 @@ class Member(Group):
     def __init__(self, bootstrap, client_id, group, topic):
         super().__init__(NamedClient(bootstrap, client_id), group, topic)
         self.id, self.generation = "", -1
-        wait_until(lambda: coordinator_of(self.client, group, 0)[0] == 0 and self.fetch(None, -1, 0)[0] in (0, 69), 30, "a coordinator")
+        wait_until(lambda: coordinator_of(self.client, group, 0)[0] == 0 and self.fetch(None, -1, 0)[0] in (0, 69), "a coordinator")
 
     def send_join(self, session_ms=300_000, rebalance_ms=300_000, topics=None, protocol="range"):
         """JoinGroup 3, which needs no second request for the member ID."""

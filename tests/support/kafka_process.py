@@ -10,7 +10,7 @@ import subprocess
 import time
 
 from cairn_process import CACHE, ROOT, free_port, run
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 VERSION, BEFORE = "4.4.0", "4.3.1"
 JARS = CACHE / f"kafka-{VERSION}"
@@ -68,12 +68,12 @@ class Toolbox:
     def __init__(self, log, *options):
         self.log, self.options, self.process = log, options, None
 
-    def __call__(self, name, *arguments, seconds=120, stdin=None):
+    def __call__(self, name, *arguments, seconds=WAIT_SECONDS, stdin=None):
         status, text = self.run(name, *arguments, seconds=seconds, stdin=stdin)
         assert status == 0, f"{name} {arguments} ended with {status}{text}"
         return text
 
-    def run(self, name, *arguments, seconds=120, stdin=None):
+    def run(self, name, *arguments, seconds=WAIT_SECONDS, stdin=None):
         """The exit status, and what was printed."""
         if self.process is None:
             with open(self.log, "ab") as log:
@@ -141,7 +141,7 @@ class Kafka:
         else:
             tool("storage", *words, version=self.version)
 
-    def start(self, seconds=240):
+    def start(self, seconds=WAIT_SECONDS):
         self.log = open(self.directory / "kafka.log", "ab")
         self.process = subprocess.Popen(java("kafka.Kafka", self.properties(), heap="1g", version=self.version),
                                         stdout=self.log, stderr=self.log)
@@ -152,7 +152,7 @@ class Kafka:
                 socket.create_connection(("127.0.0.1", self.port), 1).close()
                 return True
             return False
-        wait_until(answers, seconds, "the start of Kafka")
+        wait_until(answers, "the start of Kafka", seconds)
         time.sleep(1)
 
     def log_tail(self):
@@ -164,7 +164,7 @@ class Kafka:
             self.process.kill()
             self.stop()
 
-    def stop(self, seconds=60):
+    def stop(self, seconds=WAIT_SECONDS):
         if self.process is None:
             return
         self.process.terminate()

@@ -67,7 +67,7 @@ def running_realm():
         create_database(home, port)
         kdc = subprocess.Popen(["krb5kdc", "-n"], stderr=subprocess.DEVNULL)
         try:
-            wait_until(lambda: is_listening(port), 30, "the start of the KDC")
+            wait_until(lambda: is_listening(port), "the start of the KDC")
             yield realm
         finally:
             kdc.kill()

@@ -4,7 +4,7 @@ known to its coordinator. A hanging one is known to none, as could happen before
 import struct
 import time
 
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import ADD_PARTITIONS_TO_TXN, FIND_COORDINATOR, INIT_PRODUCER_ID, PRODUCE, Client, array, record_batch, string
 
 TRANSACTIONAL = 0x10  # among a batch's attributes
@@ -12,16 +12,16 @@ RETRIABLE = (14, 15, 16, 51)  # the coordinator is loading, unavailable, elsewhe
 AN_HOUR_MS = 3_600_000
 
 
-def repeat(request, seconds=60):
+def repeat(request, seconds=WAIT_SECONDS):
     """The first response (error code, ...) without a retriable error."""
-    return wait_until(lambda: (response := request())[0] not in RETRIABLE and response, seconds, "a response of the coordinator")
+    return wait_until(lambda: (response := request())[0] not in RETRIABLE and response, "a response of the coordinator", seconds)
 
 
 class Producer:
     """For a cluster of one node, which is every leader and coordinator."""
 
     def __init__(self, bootstrap):
-        self.client = Client(bootstrap, 60)
+        self.client = Client(bootstrap)
 
     def own(self, id_, timeout_ms=60_000):
         """Initializes a transactional ID, and returns its producer ID and epoch."""

@@ -18,6 +18,8 @@ import subprocess
 import sys
 import threading
 
+from waiting import WAIT_SECONDS
+
 CHUNK = 1 << 16
 NOBODY = 0
 
@@ -235,7 +237,7 @@ class Links:
 
     def close(self):
         self.process.stdin.close()
-        self.process.wait(10)
+        self.process.wait(WAIT_SECONDS)
 
 
 if __name__ == "__main__":

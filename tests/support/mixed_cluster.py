@@ -11,7 +11,7 @@ from kafka_process import CONFIGURATION, VERSION, Kafka, java
 from links import Links
 from needs import need_jars
 from protection import ADMIN, PASSWORD, client_settings, issue, jaas, secure_everywhere, write_properties
-from waiting import TimedOut, wait_until
+from waiting import WAIT_SECONDS, TimedOut, wait_until
 
 SAFE, BLOCKED, COMPLETE = 0, 3, 4  # exit codes of `cairn migrate check`
 COMBINED = ("broker,controller",) * 3
@@ -37,7 +37,7 @@ class MixedNode(Kafka):
         if self.cluster.links:
             self.cluster.links.started(self.id, self.process.pid)
 
-    def stop(self, seconds=120):
+    def stop(self, seconds=WAIT_SECONDS):
         self.process.terminate()
         assert self.process.wait(seconds) in (0, 128 + signal.SIGTERM), self.log_tail()
 
@@ -160,7 +160,7 @@ class MixedCluster(Cluster):
                 return json.loads(done.stdout)
             print(f"cairn migrate status exited with {done.returncode}: {done.stderr}")
             return time.sleep(1)
-        return wait_until(report, 60, "a successful `cairn migrate status`")
+        return wait_until(report, "a successful `cairn migrate status`")
 
     def await_health(self):
         """Waits until each node runs the program that was started, and all replicas are in sync."""
@@ -173,13 +173,13 @@ class MixedCluster(Cluster):
             seen = [(node["implementation"], node["roles"]) for node in report.get("nodes", [])]
             return code in (SAFE, COMPLETE) and seen == [(node.kind, node.roles) for node in self.nodes] or time.sleep(1)
         try:
-            wait_until(is_healthy, 240, "a healthy cluster")
+            wait_until(is_healthy, "a healthy cluster")
         except TimedOut as failure:
             raise TimedOut(f"{failure}: {last}") from None
 
     def active(self):
         return wait_until(lambda: [self.nodes[node["id"] - 1] for node in self.status()["nodes"] if node["active_controller"]],
-                          60, "an active controller")[0]
+                          "an active controller")[0]
 
     def replace(self, node, kind):
         node.stop()

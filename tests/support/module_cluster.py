@@ -16,4 +16,4 @@ def module_cluster(request, size, stops=0, **settings):
             cluster.print_logs()
         else:
             for node in cluster.nodes[:stops]:
-                node.stop(60)
+                node.stop()

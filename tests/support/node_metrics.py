@@ -4,10 +4,12 @@ import http.client
 import re
 import urllib.request
 
+from waiting import WAIT_SECONDS
+
 
 def metrics(node):
     """Every line of a node: {name: {labels: value}}, with labels as they are printed."""
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=10) as response:
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=WAIT_SECONDS) as response:
         text = response.read().decode()
     found = {}
     for name, labels, value in re.findall(r"^([a-z_]\w*)(?:\{(.*)\})? (\S+)$", text, re.M):

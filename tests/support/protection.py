@@ -7,6 +7,7 @@ import sys
 
 from cairn_process import CAIRN, free_port, run
 from clusters import Cluster
+from waiting import WAIT_SECONDS
 
 ADMIN, PASSWORD = "admin", "admin-secret"
 MODULES = {"PLAIN": "org.apache.kafka.common.security.plain.PlainLoginModule",
@@ -134,7 +135,7 @@ def carries_records_over_a_kill(cluster, properties):
 def cairn_as(properties, bootstrap, *words, stdin=None):
     """Runs `cairn` with this client.properties. Returns its exit code, standard output and standard error."""
     done = subprocess.run([CAIRN, "--command-config", properties, "-b", bootstrap, "--timeout", "10",
-                           *map(str, words)], input=stdin, capture_output=True, text=True, timeout=60)
+                           *map(str, words)], input=stdin, capture_output=True, text=True, timeout=WAIT_SECONDS)
     return done.returncode, done.stdout, done.stderr
 
 

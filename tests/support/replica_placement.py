@@ -4,12 +4,11 @@ import collections
 import contextlib
 import struct
 
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import CREATE_TOPICS, METADATA, Client, array, string
 
 Partition = collections.namedtuple("Partition", "leader replicas isr")
 UNKNOWN = Partition(None, [], [])
-WAIT_SECONDS = 60
 
 
 def partitions_at(node, topic):
@@ -50,4 +49,4 @@ def create(cluster, topic, places):
         response = client.call(CREATE_TOPICS, 2, array([wanted]) + struct.pack(">ib", WAIT_SECONDS * 1000, 0))
     response.take(8), response.string()
     assert response.number("h") == 0, response.string()
-    wait_until(lambda: partition(cluster, topic).leader == places[0][0], WAIT_SECONDS, f"{topic} led by its first replica")
+    wait_until(lambda: partition(cluster, topic).leader == places[0][0], f"{topic} led by its first replica")

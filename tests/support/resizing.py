@@ -4,7 +4,7 @@ import json
 import time
 
 from kafka_process import Kafka
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 # The balancer reacts within seconds, and the internal topics are small.
 QUICK = {"cairn_balancer_settle_ms": 1000, "offsets_topic_num_partitions": 2, "transaction_state_log_num_partitions": 2}
@@ -35,7 +35,7 @@ def loads(report, field="replicas"):
     return {broker["id"]: broker["now"][field] for broker in report["brokers"]}
 
 
-def await_report(cli, accepts, what, seconds=60):
+def await_report(cli, accepts, what, seconds=WAIT_SECONDS):
     """The command can fail while a node restarts."""
     last = []
 
@@ -44,18 +44,18 @@ def await_report(cli, accepts, what, seconds=60):
         last[:] = [done.stdout or done.stderr]
         return done.returncode == 0 and accepts(report := json.loads(done.stdout)) and report or time.sleep(0.2)
     try:
-        return wait_until(accepted, seconds, what)
+        return wait_until(accepted, what, seconds)
     except AssertionError:
         print(*last)
         raise
 
 
-def await_rest(cli, accepts=lambda report: True, seconds=60):
+def await_rest(cli, accepts=lambda report: True, seconds=WAIT_SECONDS):
     return await_report(cli, lambda report: not report["balancing"] and not report["in_progress"] and accepts(report),
                         "the end of the moves", seconds)
 
 
-def await_copies(cli, seconds=60):
+def await_copies(cli, seconds=WAIT_SECONDS):
     return await_report(cli, lambda report: report["in_progress"], "a move", seconds)["in_progress"]
 
 

@@ -44,7 +44,7 @@ def bucket_on(server, scheme, folder):
     with (folder / "server.log").open("w") as log, subprocess.Popen(
             [PROGRAMS / program, *arguments], cwd=folder, env=ENVIRONMENT | {"HOME": folder}, stdout=log, stderr=log) as process:
         try:
-            wait_until(lambda: call("PUT").returncode == 0 or call("GET").returncode == 0, 120, "the bucket")
+            wait_until(lambda: call("PUT").returncode == 0 or call("GET").returncode == 0, "the bucket")
             yield endpoint, lambda: call("GET").stdout
         finally:
             process.kill()

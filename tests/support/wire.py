@@ -7,7 +7,7 @@ import socket
 import struct
 import time
 
-from waiting import TimedOut
+from waiting import WAIT_SECONDS, TimedOut
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA = 0, 1, 2, 3
 API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, INIT_PRODUCER_ID = 18, 19, 20, 22
@@ -196,7 +196,7 @@ def in_time(what):
 class Client:
     """One connection."""
 
-    def __init__(self, bootstrap, seconds=10, source=None):
+    def __init__(self, bootstrap, seconds=WAIT_SECONDS, source=None):
         host, port = bootstrap.rsplit(":", 1)
         self.socket = socket.create_connection((host, int(port)), seconds, source and (source, 0))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -307,7 +307,7 @@ class Client:
         code, _, offset = answer.number("h"), answer.number("q"), answer.number("q")
         return offset if code == 0 else None
 
-    def read_all(self, topic, partition=0, offset=0, patience=20):
+    def read_all(self, topic, partition=0, offset=0, patience=WAIT_SECONDS):
         """Every (offset, value) from `offset` to the high watermark. After a crash the partition may still recover."""
         records = []
         deadline = time.monotonic() + patience

@@ -38,7 +38,7 @@ class Backup:
 
 def await_point(points, after, kind="exact"):
     """The first such point whose cut was taken after the time, in seconds."""
-    return wait_until(lambda: next((one for one in points() if one["kind"] == kind and one["time"] > after * 1000), None), 60,
+    return wait_until(lambda: next((one for one in points() if one["kind"] == kind and one["time"] > after * 1000), None),
                       f"an {kind} point")
 
 

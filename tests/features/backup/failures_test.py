@@ -15,7 +15,7 @@ from cairn_process import CAIRN, run
 from findings import Operator
 from needs import skip
 from transaction_wire import Owner
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = [pytest.mark.seconds(30), pytest.mark.cluster(transaction_state_log_replication_factor=1, transaction_state_log_min_isr=1)]
 LEADER_NOT_AVAILABLE, REPLICA_NOT_AVAILABLE = 5, 9
@@ -113,7 +113,6 @@ def test_a_corrupt_point_is_named_and_the_backup_continues(cli, backup, target):
     assert records(target, "t") == records(cli, "t")
 
 
-@pytest.mark.asan
 def test_killed_writers_and_restores_repeat_no_record(cli, backup, target):
     cli("topic", "create", "t", "--partitions", 4)
     for step in range(1, 6):
@@ -212,7 +211,7 @@ def test_two_writers_and_two_clusters_overwrite_nothing(cli, backup, target, fol
     cli("topic", "create", "t")
     with backup.running(folder / "a") as (_, first), backup.running(folder / "b") as (_, second):
         wait_until(lambda: cli("produce", "t", stdin="x\n") or "another `cairn backup run`" in (folder / "a").read_text()
-                   + (folder / "b").read_text(), 30, "the conflict")
+                   + (folder / "b").read_text(), "the conflict")
         assert not {one["point"] for one in first()} & {one["point"] for one in second()}
     backup.once()
     cli("backup", "verify", backup.url, "--read")
@@ -235,7 +234,7 @@ def test_a_suspended_writer_does_not_fill_the_numbers_that_prune_has_freed(cli, 
         backup.files("points")[last].unlink()
         process.send_signal(signal.SIGCONT)
         cli("produce", "t", stdin="x\n")
-        written = wait_until(lambda: [one["point"] for one in points() if one["point"] > last], 30, "the next point")
+        written = wait_until(lambda: [one["point"] for one in points() if one["point"] > last], "the next point")
     assert min(written) > newest
 
 
@@ -259,7 +258,7 @@ def test_a_single_run_neither_stops_a_writer_nor_drops_its_topics(cli, backup, f
         assert "has other, which --topic and --exclude would leave out" in refusal(cli, "backup", "run", backup.url, "--once", "-t", "t")
         single = backup.once()
         cli("produce", "t", stdin="x\n")
-        wait_until(lambda: points()[-1]["point"] > single["point"], 30, "the next point")
+        wait_until(lambda: points()[-1]["point"] > single["point"], "the next point")
         assert "another" not in (folder / "log").read_text()
     assert backup.once("-t", "t", "--drop-topics")["topics"] == 1
 
@@ -275,7 +274,7 @@ def test_a_writer_outlasts_its_store_and_copies_anew_what_was_removed(cli, backu
         await_point(points, time.time())
         assert "no restore point is written" in (folder / "log").read_text()
         process.terminate()
-        assert process.wait(30) == 0
+        assert process.wait(WAIT_SECONDS) == 0
     target("restore", backup.url)
     assert values(target, "t") == ["before", "after"]
 
@@ -301,8 +300,8 @@ def test_an_offline_partition_is_named_and_an_unclean_election_begins_a_new_copy
     second.start()
     cli("produce", "t", stdin="b\n")
     first.start()
-    cli("cluster", "health", "--wait", 60)
-    wait_until(lambda: cli.attempt("backup", "run", backup.url, "--once").returncode == 0, 60, "an exact point")
+    cli("cluster", "health", "--wait", WAIT_SECONDS)
+    wait_until(lambda: cli.attempt("backup", "run", backup.url, "--once").returncode == 0, "an exact point")
     target("restore", backup.url, "-t", "t")
     target("restore", backup.url, "-t", "t", "--as", "earlier", "--point", offline["point"], "--inexact")
     assert (values(target, "t"), values(target, "earlier")) == (["a", "b"], ["a", "lost"])
@@ -315,7 +314,7 @@ def test_busy_transactions_are_whole_at_each_exact_point(cli, backup, target, fo
     producers = [subprocess.Popen([*command, f"busy-{number}"], stdout=subprocess.DEVNULL) for number in range(4)]
     try:
         with backup.running(folder / "log", "1s") as (_, points):
-            wait_until(lambda: sum(one["kind"] == "exact" and one["copied_bytes"] > 0 for one in points()) >= 3, 60, "exact points")
+            wait_until(lambda: sum(one["kind"] == "exact" and one["copied_bytes"] > 0 for one in points()) >= 3, "exact points")
     finally:
         for producer in producers:
             producer.kill()

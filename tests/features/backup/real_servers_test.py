@@ -59,7 +59,7 @@ def test_kafka_streams_counts_exactly_after_the_loss_of_the_cluster(cluster, cli
     backup = Backup(cli, f"s3://{BUCKET}/streams?endpoint={endpoint}")
     with (cli.in_background("produce", "words", folder / "words", "--rate", 300), word_count(cluster),
           backup.running(folder / "log", "1s") as (_, points)):
-        wait_for_records(lambda: len(counts(cli)) == 20, 180, "the first counts")
+        wait_for_records(lambda: len(counts(cli)) == 20, "the first counts")
         await_point(points, time.time() + 2)
         cluster.kill()
     with temporary_cluster(3) as new:
@@ -69,7 +69,7 @@ def test_kafka_streams_counts_exactly_after_the_loss_of_the_cluster(cluster, cli
         target("produce", "words", stdin=lines(0, 20, "w{}"))
         expected = collections.Counter(one["value"] for one in records(target, "words"))
         with word_count(new):
-            wait_for_records(lambda: counts(target) == expected, 180, "exact counts")
+            wait_for_records(lambda: counts(target) == expected, "exact counts")
 
 
 def test_a_writer_needs_no_deletions_and_a_versioned_bucket_survives_them(cli, endpoint, target, monkeypatch):

@@ -16,7 +16,7 @@ from clusters import temporary_cluster
 from command_line import Cli
 from findings import Operator
 from transaction_wire import READ_COMMITTED, Owner, offset_at
-from waiting import eventually, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_until
 
 pytestmark = [pytest.mark.seconds(20),
               pytest.mark.cluster(transaction_state_log_replication_factor=1, transaction_state_log_min_isr=1, log_cleaner_backoff_ms=100,
@@ -25,7 +25,6 @@ pytestmark = [pytest.mark.seconds(20),
 COMPACTED = ("--config", "cleanup.policy=compact", "--config", "segment.ms=50", "--config", "min.cleanable.dirty.ratio=0.01")
 
 
-@pytest.mark.asan
 def test_a_new_cluster_gets_the_same_records_offsets_and_groups(cli, backup, target):
     cli("topic", "create", "orders", "--partitions", 3, "--config", "retention.ms=-1")
     cli("topic", "create", "stamped", "--config", "message.timestamp.type=LogAppendTime", "--config", "compression.type=zstd")
@@ -76,7 +75,7 @@ def test_a_compacted_topic_keeps_its_gaps_and_no_deleted_key_returns(cli, backup
             cli("produce", "table", "-k", "roll", stdin="x\n")
             time.sleep(0.06)
             return until([one["key"] for one in records(cli, "table")])
-        wait_until(is_compacted, 60, "the compaction")
+        wait_until(is_compacted, "the compaction")
     cli("topic", "create", "table", *COMPACTED, "--config", "delete.retention.ms=200")
     cli("produce", "table", "-K", ":", stdin="a:1\ngone:1\nb:1\na:2\nb:2\n")
     compact(lambda keys: keys.count("a") == 1)
@@ -96,15 +95,15 @@ def test_a_topic_returns_as_it_was_before_bad_records_and_after_its_deletion(cli
     with backup.running(folder / "log") as (_, points):
         good = await_point(points, 0)
         cli("produce", "orders", stdin="bad\n")
-        wait_until(lambda: backup.listed()["topics"][0]["offsets"] == 2, 30, "the copy")
+        wait_until(lambda: backup.listed()["topics"][0]["offsets"] == 2, "the copy")
         cli("restore", backup.url, "--topic", "orders", "--at", good["time"], "--as", "before")
         assert values(cli, "before") == ["good"] and committed(cli, "billing")["before", 0] == 1
         assert "choose a later time" in refusal(cli, "restore", backup.url, "--at", "10 minutes ago")
         cli("topic", "delete", "orders")
-        wait_until(lambda: backup.listed()["deleted_topics"], 30, "the deletion")
+        wait_until(lambda: backup.listed()["deleted_topics"], "the deletion")
         assert "was deleted later" in cli("restore", backup.url, "--topic", "orders")
         assert values(cli, "orders") == ["good", "bad"] and committed(cli, "billing")["orders", 0] == 1
-        listed = wait_until(lambda: len((found := backup.listed())["topics"]) == 2 and found, 30, "the new topic's copy")
+        listed = wait_until(lambda: len((found := backup.listed())["topics"]) == 2 and found, "the new topic's copy")
     old, = listed["deleted_topics"]
     assert old["name"] == "orders" and old["id"] not in [topic["id"] for topic in listed["topics"]]
     cli("topic", "delete", "orders")
@@ -126,7 +125,7 @@ def test_a_group_with_members_is_named(cli, backup):
     cli("group", "reset", "live", "--topic", "t", "--to", 0)
     backup.once()
     with cli.in_background("consume", "other", "--group", "live"):
-        wait_until(lambda: cli.json("group", "describe", "live")[0]["members"], 30, "the member")
+        wait_until(lambda: cli.json("group", "describe", "live")[0]["members"], "the member")
         assert "the offsets of live" in refusal(cli, "restore", backup.url, "-t", "t", "--as", "copy", code=3)
         cli("topic", "delete", "t")
         assert "No topic was created" in refusal(cli, "restore", backup.url, "-t", "t")
@@ -185,7 +184,7 @@ def test_a_log_far_from_zero_has_its_start_on_all_replicas_after_a_restart(cli, 
         for node in three.nodes:
             node.kill()
         three.start()
-        target("cluster", "health", "--wait", 60)
+        target("cluster", "health", "--wait", WAIT_SECONDS)
         assert bounds(target, "far") == [(10**10 + 1, 10**10 + 2)] and values(target, "far") == ["b"]
         for node in three.nodes:
             with contextlib.closing(wire.Client(node.bootstrap)) as client:
@@ -202,14 +201,14 @@ def test_doctor_and_the_metrics_show_the_age_of_a_backup(cluster, node, cli, bac
     cluster.start()
     cli("topic", "create", "t")
     with backup.running(folder / "log") as (_, points):
-        wait_until(lambda: "has an exact restore point" in cli("doctor"), 30, "the heartbeat")
+        wait_until(lambda: "has an exact restore point" in cli("doctor"), "the heartbeat")
         time.sleep(1.5)
         assert len(points()) <= 2, "an idle cluster gets no further points"
         assert "unknown_topic" not in cli("why", "client", "cairn-backup")
     shown, = cli.json("doctor")["backups"]
     assert shown["url"] == f"file://{backup.url}" and shown["continuous"] and shown["last_exact_point"] > points()[-1]["time"]
     wanted = f'cairn_backup_exact_point_timestamp_seconds{{url="{shown["url"]}",continuous="true"}}'
-    wait_until(lambda: wanted in scrape(node), 30, "the metric")
+    wait_until(lambda: wanted in scrape(node), "the metric")
     group, = (one["group"] for one in cli.json("group", "list"))
     stale = wire.string("__consumer_offsets") + wire.array([bytes(12) + wire.string(f"1 1000 1000 10000 {shown['url']}")])
     body = wire.string(group) + b"\xff" * 4 + wire.string("") + b"\xff" * 8 + wire.array([stale])
@@ -219,7 +218,7 @@ def test_doctor_and_the_metrics_show_the_age_of_a_backup(cluster, node, cli, bac
 
 
 def scrape(node):
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=30) as response:
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=WAIT_SECONDS) as response:
         return response.read().decode()
 
 

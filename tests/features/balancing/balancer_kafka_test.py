@@ -9,7 +9,7 @@ from cairn_process import Cairn
 from command_line import Cli
 from mixed_cluster import MixedCluster
 from resizing import await_report, await_rest, fill, loads, new_node
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import Client
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(90)]
@@ -19,8 +19,8 @@ class WithOneController(MixedCluster):
     def await_health(self):
         """`cairn migrate check` would object to the missing spare voter."""
         wait_until(lambda: Cli(self.bootstrap, "--command-config", self.client_file).attempt(
-            "cluster", "health", "--wait", 10).stdout.count("brokers 2"), 120, "two brokers")
-        self.cairn("cluster", "health", "--wait", 60)
+            "cluster", "health", "--wait", 10).stdout.count("brokers 2"), "two brokers")
+        self.cairn("cluster", "health", "--wait", WAIT_SECONDS)
 
     def replace_all(self, kind):
         for node in reversed(self.nodes):
@@ -58,7 +58,7 @@ def test_a_new_broker_does_not_lead_all_new_topics(server):
             new_node(cluster).start()
         await_report(cli, lambda report: list(loads(report)) == [1, 2, 3], "three brokers")
         cli("topic", "create", "old", *["--assign", 1, "--assign", 2] * 150)
-        client = Client(cluster.nodes[0].bootstrap, 60)
+        client = Client(cluster.nodes[0].bootstrap)
         assert {client.create_topic(f"new-{number}", replicas=1) for number in range(120)} == {0}
         report = await_report(cli, lambda report: sum(loads(report).values()) == 420, "all topics")
         assert 15 < loads(report)[3] < 110, loads(report)
@@ -77,7 +77,7 @@ def test_leaders_return_under_a_producer_without_idempotence(server):
             for _ in range(2):
                 cluster.nodes[1].stop()
                 cluster.nodes[1].start()
-                wait_until(lambda: wait_for_isr(cluster, "t", {1, 2, 3}) == 2, 120, "the return of the leader")
+                wait_until(lambda: wait_for_isr(cluster, "t", {1, 2, 3}) == 2, "the return of the leader")
         sent = producer.flush()
         with assigned_consumer(cluster, "t") as consumer:
             stored = read_until(consumer, sent[-1:])

@@ -13,7 +13,7 @@ from mounts import detach, private_mounts
 from node_metrics import metric
 from replica_placement import partitions
 from resizing import QUICK, await_copies, await_report, await_rest, fill, loads, new_node, set_rate
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import Client
 
 pytestmark = [pytest.mark.seconds(60), pytest.mark.cluster(size=3, **QUICK)]
@@ -25,7 +25,7 @@ def count_records(cli, topic):
 
 
 def placement(cluster, topic):
-    return {index: one.replicas for index, one in wait_until(lambda: partitions(cluster, topic), 30, "agreement").items()}
+    return {index: one.replicas for index, one in wait_until(lambda: partitions(cluster, topic), "agreement").items()}
 
 
 def leads_preferred(cluster, topic):
@@ -43,7 +43,7 @@ def test_a_new_broker_receives_its_share_of_single_partition_topics(cluster, cli
     report = await_rest(cli, lambda report: loads(report).get(4))
     assert all(28 <= count <= 32 for count in loads(report).values()), report["brokers"]
     assert all(8 <= count <= 12 for count in loads(report, "leaders").values()), report["brokers"]
-    wait_until(lambda: all(leads_preferred(cluster, topic) for topic in topics), 30, "the preferred leaders")
+    wait_until(lambda: all(leads_preferred(cluster, topic) for topic in topics), "the preferred leaders")
     assert {count_records(cli, topic) for topic in topics} == {50}
     assert "throttled" not in cli("config", "get", "broker", 4) + cli("config", "get", "topic", topics[0])
 
@@ -56,8 +56,8 @@ def test_a_rolling_restart_returns_the_leaders_and_moves_no_data(cluster, cli):
     for node in cluster.nodes:
         node.stop()
         node.start()
-        cli("cluster", "health", "--wait", 30)
-        wait_until(lambda: leads_preferred(cluster, "t"), 30, "the preferred leaders")
+        cli("cluster", "health", "--wait", WAIT_SECONDS)
+        wait_until(lambda: leads_preferred(cluster, "t"), "the preferred leaders")
     assert placement(cluster, "t") == before
 
 
@@ -69,7 +69,7 @@ def test_the_replicas_of_a_lost_broker_are_rebuilt(cluster, cli):
     cli("config", "set", "broker", "default", "cairn.balancer.repair.delay.ms=3000")
     lost.kill()
     await_rest(cli, lambda report: loads(report)[4] == 0)
-    assert all(sorted(one.isr) == [1, 2, 3] for one in wait_until(lambda: partitions(cluster, "t"), 30, "agreement").values())
+    assert all(sorted(one.isr) == [1, 2, 3] for one in wait_until(lambda: partitions(cluster, "t"), "agreement").values())
     assert count_records(cli, "t") == 3000
     lost.start()
     await_rest(cli, lambda report: loads(report)[4] >= 7)
@@ -81,7 +81,7 @@ def test_a_repair_that_has_no_target_is_reported(cluster, cli):
     cli("config", "set", "broker", "default", "cairn.balancer.repair.delay.ms=1000")
     active = cluster.active()
     next(node for node in cluster.nodes if node is not active).kill()
-    wait_until(lambda: metric(active, "cairn_balancer_obstacles") == 1, 30, "the obstacle")
+    wait_until(lambda: metric(active, "cairn_balancer_obstacles") == 1, "the obstacle")
     assert "t-0" in next(line for line in active.log.read_text().splitlines() if "balancer:" in line and "cannot" in line)
 
 
@@ -136,7 +136,7 @@ def test_a_target_that_is_out_of_sync_completes_no_move(cluster, cli):
     await_copies(cli)
     target.kill()
     await_report(cli, lambda report: not report["in_progress"], "the cancellation")
-    after = wait_until(lambda: partitions(cluster, "t"), 30, "agreement")
+    after = wait_until(lambda: partitions(cluster, "t"), "agreement")
     assert all(sorted(one.isr) == sorted(one.replicas) == sorted(before[index]) for index, one in after.items()), after
 
 
@@ -172,5 +172,5 @@ def test_a_new_directory_receives_its_share(node, cli):
     node.settings["log.dirs"] = f"{node.directory / 'data'},{node.directory / 'more'}"
     node.start()
     with contextlib.closing(Client(node.bootstrap)) as client:
-        wait_until(lambda: all(5 <= len(held) <= 7 for _, held in directories(client).values()), 60, "even directories")
+        wait_until(lambda: all(5 <= len(held) <= 7 for _, held in directories(client).values()), "even directories")
     assert count_records(cli, "t") == 24_000

@@ -10,7 +10,7 @@ from findings import Operator
 from log_directories import directories
 from protection import ADMIN, PASSWORD, add_authorizer, client_settings, write_properties
 from resizing import QUICK, await_copies, await_report, await_rest, fill, loads, new_node, set_rate
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import Client
 
 pytestmark = [pytest.mark.seconds(60), pytest.mark.cluster(size=3, **QUICK)]
@@ -39,7 +39,7 @@ def test_a_running_broker_is_drained_and_unregistered(cli, fourth):
     assert "unregistered broker 4" in cli(*DECOMMISSION, 4)
     await_rest(cli, lambda report: loads(report) == {1: 12, 2: 12, 3: 12} and not report["drains"])
     fourth.stop()
-    cli("cluster", "health", "--wait", 30)
+    cli("cluster", "health", "--wait", WAIT_SECONDS)
     assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) == 3000
     assert "not registered" in refusal(cli, 4)
     fourth.start()
@@ -51,7 +51,7 @@ def test_a_dead_broker_is_drained_and_unregistered(cli, fourth):
     fourth.kill()
     assert cli.json(*DECOMMISSION, 4)["result"] == "done"
     await_rest(cli, lambda report: loads(report) == {1: 12, 2: 12, 3: 12})
-    cli("cluster", "health", "--wait", 30)
+    cli("cluster", "health", "--wait", WAIT_SECONDS)
 
 
 def test_an_impossible_drain_is_refused_before_anything_moves(cluster, cli):
@@ -77,7 +77,7 @@ def test_the_cordon_holds_and_the_command_resumes_and_cancels(cluster, cli, four
     with cli.in_background(*DECOMMISSION, 4) as command:
         await_copies(cli)
         command.send_signal(signal.SIGINT)
-        assert command.wait(30) == 1
+        assert command.wait(WAIT_SECONDS) == 1
     fourth.stop()
     fourth.start()
     assert cli.attempt("topic", "create", "explicit", "--assign", "4").returncode == 1
@@ -88,7 +88,7 @@ def test_the_cordon_holds_and_the_command_resumes_and_cancels(cluster, cli, four
     assert "is not being decommissioned" in cli(*DECOMMISSION, 4, "--cancel")
     await_report(cli, lambda report: not report["drains"] and all(copy["reason"] != "drain" for copy in report["in_progress"]),
                  "the cancellation")
-    wait_until(lambda: cli.attempt("topic", "create", "explicit", "--assign", "4").returncode == 0, 30, "the end of the cordon")
+    wait_until(lambda: cli.attempt("topic", "create", "explicit", "--assign", "4").returncode == 0, "the end of the cordon")
     with cli.in_background(*DECOMMISSION, 4):
         await_report(cli, lambda report: report["drains"], "the second drain")
     set_rate(cli, 100_000_000)
@@ -132,7 +132,7 @@ def test_the_command_moves_the_replicas_itself_while_the_balancer_is_paused(cli,
     await_report(cli, lambda report: report["mode"] == "paused", "the pause")
     assert "unregistered broker 4" in cli(*DECOMMISSION, 4, "--throttle", "10MB")
     for resource in (("topic", "t"), ("broker", 1), ("broker", 2), ("broker", 3)):
-        wait_until(lambda resource=resource: "throttled" not in cli("config", "get", *resource), 30, f"no throttle on {resource}")
+        wait_until(lambda resource=resource: "throttled" not in cli("config", "get", *resource), f"no throttle on {resource}")
 
 
 @pytest.mark.cluster(size=3, start=False, **QUICK)
@@ -145,7 +145,7 @@ def test_a_user_who_sees_only_some_topics_is_refused(cluster, cli):
     def as_user(user):
         file = write_properties(cluster.directory / f"{user}.properties", client_settings("SASL_PLAINTEXT", "PLAIN", user=user))
         return Cli(address, "--command-config", file)
-    wait_until(lambda: "Describe permission on all topics" in refusal(as_user("limited"), 3, "--dry-run"), 30, "the refusal")
+    wait_until(lambda: "Describe permission on all topics" in refusal(as_user("limited"), 3, "--dry-run"), "the refusal")
     assert as_user(ADMIN).json(*DECOMMISSION, 3, "--dry-run")["moves"]
 
 
@@ -153,4 +153,4 @@ def test_a_user_who_sees_only_some_topics_is_refused(cluster, cli):
 def test_a_removed_controller_that_the_others_still_list_is_no_problem(cluster, cli):
     cli("cluster", "decommission", 4)
     cluster.nodes[3].stop()
-    cli("cluster", "health", "--wait", 60)
+    cli("cluster", "health", "--wait", WAIT_SECONDS)

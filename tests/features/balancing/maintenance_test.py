@@ -9,7 +9,7 @@ from audited_clients import audited_producer, await_writes
 from command_line import Cli
 from findings import Operator
 from resizing import QUICK, await_report, await_rest, fill, loads, new_node, set_rate
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import FETCH, Client, array, string
 
 pytestmark = pytest.mark.seconds(60)
@@ -36,25 +36,25 @@ def codes(cluster):
 @pytest.mark.cluster(size=3, **REPLICATED, **QUICK)
 def test_can_stop_refuses_a_second_node_and_waits_for_the_first(cluster, cli):
     fill(cli, "t", 3, 0.1)
-    cli("cluster", "health", "--wait", 30)
-    assert cli(*CAN_STOP, 3, "--wait", 10).startswith("yes")
+    cli("cluster", "health", "--wait", WAIT_SECONDS)
+    assert cli(*CAN_STOP, 3, "--wait", WAIT_SECONDS).startswith("yes")
     assert "waiting does not help" in cli(*CAN_STOP, "2,3", code=1)
     assert "there is no node 9" in cli.attempt(*CAN_STOP, 9).stderr
     assert cli.attempt(*CAN_STOP, "--rack", "z").returncode == cli.attempt(*CAN_STOP).returncode == 2
     cluster.nodes[2].kill()
-    assert cli.json(*CAN_STOP, 3, "--wait", 20)["can_stop"]
+    assert cli.json(*CAN_STOP, 3, "--wait", WAIT_SECONDS)["can_stop"]
     answer = cli.json(*CAN_STOP, 2, "--ignore-unavoidable", code=1)
     assert [risk["kind"] for risk in answer["risks"]] == ["quorum"] + 3 * ["under_min_isr"]
-    with cli.in_background(*CAN_STOP, 2, "--wait", 40) as waiting:
+    with cli.in_background(*CAN_STOP, 2, "--wait", WAIT_SECONDS) as waiting:
         cluster.nodes[2].start()
-        assert waiting.wait(45) == 0
+        assert waiting.wait(WAIT_SECONDS) == 0
     cli("topic", "create", "single", "--assign", 2)
     assert "single-0 would go offline" in cli(*CAN_STOP, 2, code=1)
-    cli(*CAN_STOP, 2, "--ignore-unavoidable", "--wait", 10)
+    cli(*CAN_STOP, 2, "--ignore-unavoidable", "--wait", WAIT_SECONDS)
     for node in cluster.nodes:
         node.kill()
     assert cli.attempt(*CAN_STOP, 2, "--timeout", 1).returncode == 1
-    assert cli.json(*CAN_STOP, 2, "--wait", 20, "--allow-if-down", 1)["cluster_down"]
+    assert cli.json(*CAN_STOP, 2, "--wait", WAIT_SECONDS, "--allow-if-down", 1)["cluster_down"]
 
 
 @pytest.mark.cluster(size=3, start=False)
@@ -66,7 +66,7 @@ def test_can_stop_sees_a_dedicated_controller_that_has_just_stopped(cluster):
     cluster.start()
     cli = Cli(broker.bootstrap)
     leader = cli.json("cluster", "quorum")["leader"]
-    cli(*CAN_STOP, leader, "--wait", 20)
+    cli(*CAN_STOP, leader, "--wait", WAIT_SECONDS)
     controllers[leader % 3].kill()
     assert "the controller quorum would stop" in cli(*CAN_STOP, leader, code=1)
 
@@ -75,7 +75,7 @@ def test_can_stop_sees_a_dedicated_controller_that_has_just_stopped(cluster):
 def test_no_voter_is_removed_just_after_another_has_stopped(cluster):
     leader = Cli(cluster.bootstrap).json("cluster", "quorum")["leader"]
     cli, other = Cli(cluster.nodes[leader - 1].bootstrap), (leader + 1) % 3 + 1
-    cli("cluster", "health", "--wait", 30)
+    cli("cluster", "health", "--wait", WAIT_SECONDS)
     cluster.nodes[leader % 3].stop()
     for command in ("decommission", "remove-controller"):
         done = cli.attempt("cluster", command, other)
@@ -90,11 +90,11 @@ def test_a_cancellation_that_would_stop_writes_warns(cluster, cli):
     absent.stop()
     cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", "1,3,4")
     client = Client(cluster.nodes[0].bootstrap)
-    wait_until(lambda: 3 in client.partitions("t")[0][1], 20, "the copy")
+    wait_until(lambda: 3 in client.partitions("t")[0][1], "the copy")
     cluster.nodes[1].stop()
     assert "writes to t-0 fail" in cli.attempt("cluster", "reassign", "--cancel", "--dry-run").stderr
     cluster.nodes[1].start()
-    cli("cluster", "can-stop", 3, "--wait", 20)
+    cli("cluster", "can-stop", 3, "--wait", WAIT_SECONDS)
     assert not cli.attempt("cluster", "reassign", "--cancel").stderr
 
 
@@ -119,15 +119,15 @@ def test_a_rack_that_returns_gets_its_replicas_back_and_loses_its_strays(cluster
     cli("config", "set", "broker", "default", "cairn.balancer.repair.delay.ms=900000")
     set_rate(cli, 20_000)
     third.start()
-    wait_until(lambda: not strays(third), 30, "the deletion of the strays")
+    wait_until(lambda: not strays(third), "the deletion of the strays")
     assert "is now on other brokers" in third.log.read_text() and "unknown topic" not in third.log.read_text()
     assert "rack a holds too many replicas" in cli("cluster", "health", code=1)
     assert "rack_failure_stops_writes" in codes(cluster)
     assert "would reject acks=all writes" in cli(*CAN_STOP, "--rack", "a", code=1)
     with audited_producer(library, cluster, 4) as producer:
         set_rate(cli, 100_000_000)
-        cli("cluster", "health", "--wait", 30)
-        cli(*CAN_STOP, "--rack", "a", "--wait", 30)
+        cli("cluster", "health", "--wait", WAIT_SECONDS)
+        cli(*CAN_STOP, "--rack", "a", "--wait", WAIT_SECONDS)
         cluster.nodes[3].stop()
         cluster.nodes[0].stop()
         await_writes(producer)
@@ -149,11 +149,11 @@ def test_a_stray_stays_if_the_leader_lacks_its_records(cluster, cli):
     cli("cluster", "elect", "unclean", "--topic", "t")
     cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", "3,1", "--wait")
     second.start()
-    wait_until(lambda: "keeping the stray" in second.log.read_text(), 30, "the check of the stray")
+    wait_until(lambda: "keeping the stray" in second.log.read_text(), "the check of the stray")
     assert "stray_replicas" in codes(cluster)
     shutil.rmtree(strays(second)[0])
     cli("topic", "create", "other")
-    wait_until(lambda: "stray_replicas" not in codes(cluster), 45, "the end of the finding")
+    wait_until(lambda: "stray_replicas" not in codes(cluster), "the end of the finding")
 
 
 @pytest.mark.cluster(size=1, start=False, **QUICK)
@@ -210,10 +210,10 @@ def test_a_follower_that_cannot_replicate_sends_its_consumers_away(cluster, cli)
     cli("config", "set", "topic", "t", "follower.replication.throttled.replicas=0:3")
     cli("config", "set", "broker", 3, "follower.replication.throttled.rate=1")
     third = cluster.nodes[2]
-    wait_until(lambda: consumer_fetch(Client(third.bootstrap), 0) == (0, 1), 30, "the follower's high watermark")
+    wait_until(lambda: consumer_fetch(Client(third.bootstrap), 0) == (0, 1), "the follower's high watermark")
     third.stop()
     cli("perf", "produce", "t", "--records", 5000, "--size", 1000)
     third.start()
     client = Client(third.bootstrap)
-    wait_until(lambda: consumer_fetch(client, 0)[0] == 0, 30, "a read of what the follower has")
+    wait_until(lambda: consumer_fetch(client, 0)[0] == 0, "a read of what the follower has")
     assert consumer_fetch(client, 5000)[0] == not_leader_or_follower

@@ -9,7 +9,7 @@ import pytest
 
 from copiers import Copier, assert_copied, committed, example, feed
 from resizing import QUICK, await_copies, await_rest, fill, loads, new_node, set_rate
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 PARTITIONS = 5
 
@@ -18,7 +18,7 @@ def kill_the_controller_during_a_move(cluster, cli, among):
     await_copies(cli)
     (active := cluster.active(among)).kill()
     time.sleep(1)
-    active.start(seconds=60)
+    active.start()
     set_rate(cli, 100_000_000)
 
 
@@ -34,20 +34,20 @@ def grow(cluster, cli):
     report = await_rest(cli, lambda report: len(report["brokers"]) == 5 and all(loads(report).values()), 120)
     for field in ("replicas", "leaders"):
         assert max(loads(report, field).values()) - min(loads(report, field).values()) <= 4, report["brokers"]
-    wait_until(lambda: voters(cli) == [1, 2, 3, 4, 5], 60, "five voters")
+    wait_until(lambda: voters(cli) == [1, 2, 3, 4, 5], "five voters")
 
 
 def shrink(cluster, cli):
     set_rate(cli, 100_000)
     with cli.in_background("cluster", "decommission", 5) as command:
         kill_the_controller_during_a_move(cluster, cli, cluster.nodes)
-        assert command.wait(120) == 0
-    cli("cluster", "health", "--wait", 60)
+        assert command.wait(WAIT_SECONDS) == 0
+    cli("cluster", "health", "--wait", WAIT_SECONDS)
     cli("cluster", "decommission", 4)
     assert voters(cli) == [1, 2, 3]
     for node in cluster.nodes[3:]:
         node.stop()
-    cli("cluster", "health", "--wait", 60)
+    cli("cluster", "health", "--wait", WAIT_SECONDS)
     assert voters(cli) == sorted(loads(cli.json("cluster", "balance"))) == [1, 2, 3]
 
 
@@ -66,12 +66,12 @@ def test_a_cluster_grows_and_shrinks_under_transactional_load(cluster, cli):
         for copier in copiers:
             copier.start()
             stack.callback(lambda copier=copier: print(copier.tail()))
-        wait_until(lambda: all(committed(bootstrap, "to", PARTITIONS)), 60, "the first copies")
+        wait_until(lambda: all(committed(bootstrap, "to", PARTITIONS)), "the first copies")
         grow(cluster, cli)
         shrink(cluster, cli)
         for feeder in feeders:
             assert feeder.poll() is None, "a producer has failed"
             feeder.send_signal(signal.SIGINT)
-            feeder.wait(60)
+            feeder.wait(WAIT_SECONDS)
         assert_copied(bootstrap, "to", map(len, committed(bootstrap, "from", PARTITIONS)))
         assert all(copier.process.poll() is None for copier in copiers), "a copier has failed"

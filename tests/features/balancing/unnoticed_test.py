@@ -7,7 +7,7 @@ import pytest
 from audited_clients import audited_producer, await_writes
 from resizing import QUICK, await_copies, await_rest, loads, new_node, set_rate
 from steady_clients import LIBRDKAFKA, SteadyConsumer
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import Client
 
 pytestmark = pytest.mark.seconds(60)
@@ -61,7 +61,7 @@ def test_a_throttled_replica_that_has_caught_up_delays_no_write(cluster, cli, mo
         else:
             cli("cluster", "reassign", "--topic", "t", "--brokers", "1,3", "--throttle", "10kb")
         client = Client(cluster.nodes[0].bootstrap)
-        wait_until(lambda: any(3 in isr for _, isr in client.partitions("t").values()), 20, "the first copy")
+        wait_until(lambda: any(3 in isr for _, isr in client.partitions("t").values()), "the first copy")
         await_writes(producer, 10)
 
 
@@ -85,11 +85,11 @@ def test_a_deleted_key_does_not_return_with_a_replica_that_was_away(cluster, cli
     roll_and_compact(cli)
     assert len(values_of(cli, "gone")) == 1 and "gone old" not in values_of(cli, "gone")
     cluster.nodes[2].start()
-    cli("cluster", "health", "--wait", 30)
+    cli("cluster", "health", "--wait", WAIT_SECONDS)
     cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", "3,1,2", "--wait")
     cli("cluster", "elect", "preferred", "--topic", "t")
-    wait_until(lambda: roll_and_compact(cli) or not values_of(cli, "gone"), 30, "the removal of the key")
+    wait_until(lambda: roll_and_compact(cli) or not values_of(cli, "gone"), "the removal of the key")
     cli("produce", "t", "--key", "other", stdin="last\n")
     with SteadyConsumer(library, cluster.bootstrap, "t", 1) as consumer:
-        wait_until(lambda: "last" in consumer.values().values(), 20, "the end of the log")
+        wait_until(lambda: "last" in consumer.values().values(), "the end of the log")
     assert set(consumer.values().values()) <= {"value", "last"}

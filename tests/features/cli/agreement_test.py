@@ -24,7 +24,7 @@ def test_the_lag_counts_no_deleted_records(node, cli):
     with contextlib.closing(Client(node.bootstrap)) as client:
         client.call(DELETE_RECORDS, 0, array([string("t") + array([struct.pack(">iq", 0, 900)])]) + struct.pack(">i", 30_000))
     assert cli.json("group", "describe", "g")[0]["partitions"][0]["lag"] == 100
-    assert list(wait_until(lambda: metrics(node).get("cairn_group_lag_records"), 30, "the metric").values()) == [100]
+    assert list(wait_until(lambda: metrics(node).get("cairn_group_lag_records"), "the metric").values()) == [100]
 
 
 @pytest.mark.cluster(start=False)

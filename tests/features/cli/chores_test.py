@@ -12,7 +12,7 @@ import urllib.request
 import pytest
 
 from command_line import Cli
-from waiting import eventually
+from waiting import WAIT_SECONDS, eventually
 
 SETTINGS = {"shared": True, "offsets_topic_num_partitions": 2, "group_initial_rebalance_delay_ms": 0}
 pytestmark = [pytest.mark.cluster(**SETTINGS), pytest.mark.kafka(**SETTINGS), pytest.mark.seconds(30)]
@@ -207,7 +207,7 @@ def test_habits_from_rpk_work_or_get_a_hint(cli):
     cli("topic", "produce", "habit", stdin="a\nb\n")
     assert Cli("unused:1").attempt("version").stdout.startswith("cairn ")
     done = subprocess.run([cli.program, "topic", "consume", "habit", "--brokers", cli.bootstrap, "-n", "1"],
-                          capture_output=True, timeout=60)
+                          capture_output=True, timeout=WAIT_SECONDS)
     assert done.stdout == b"a\n", done
     cli("group", "seek", "habitual", "--topic", "habit", "--to", "end", "-n")
     assert "habitual" not in cli("group", "list")
@@ -240,7 +240,7 @@ def test_monitoring_is_not_counted_as_consumer_traffic(node):
     cairn.attempt("doctor", "--sample", 0)
 
     def check():
-        with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=30) as response:
+        with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=WAIT_SECONDS) as response:
             lines = response.read().decode().splitlines()
         assert any(line.startswith("cairn_group_lag_seconds{") for line in lines)
         return {line.split()[-1] for line in lines if line.startswith("kafka_server_brokertopicmetrics_bytesout_total")}

@@ -10,6 +10,7 @@ from clusters import temporary_node
 from command_line import Cli
 from protection import add_all_kinds, client_settings, running, write_properties
 from transaction_wire import Owner
+from waiting import WAIT_SECONDS
 from wire import Client
 
 pytestmark = pytest.mark.cluster(shared=True, transaction_state_log_num_partitions=1, offsets_topic_num_partitions=1)
@@ -17,7 +18,7 @@ pytestmark = pytest.mark.cluster(shared=True, transaction_state_log_num_partitio
 
 def cairn(*words, variable=None):
     environment = {**os.environ, "CAIRN_BOOTSTRAP": variable or ""}
-    return subprocess.run([CAIRN, *map(str, words)], env=environment, capture_output=True, text=True, timeout=60, check=False)
+    return subprocess.run([CAIRN, *map(str, words)], env=environment, capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
 
 
 def test_the_cluster_is_never_guessed(node, cli, folder):

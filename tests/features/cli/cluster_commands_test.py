@@ -9,7 +9,7 @@ import pytest
 from command_line import Cli
 from failing_commands import failure
 from kafka_process import tool
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 # Leaders stay where they are, and a lost node is noticed soon.
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60),
@@ -32,7 +32,7 @@ def partitions(cli, topic):
 
 
 def test_a_whole_cluster_is_healthy(cli):
-    assert cli("cluster", "health", "--wait", 60).startswith("healthy")
+    assert cli("cluster", "health", "--wait", WAIT_SECONDS).startswith("healthy")
     quorum = cli.json("cluster", "quorum")
     assert quorum["leader"] in (1, 2, 3) and [v["node"] for v in quorum["voters"]] == [1, 2, 3], quorum
     assert [b["id"] for b in cli.json("cluster", "info")["brokers"]] == [1, 2, 3]
@@ -69,7 +69,7 @@ def test_a_throttle_ends_with_its_moves(cli):
     said = cli("cluster", "reassign", "--topic", "moved", "--replication-factor", 2, "--throttle", "50MB", "--wait")
     assert "reassigned 6 partitions" in said, said
     for resource in (("topic", "moved"), ("broker", 1), ("broker", 2), ("broker", 3)):
-        wait_until(lambda: "throttled" not in cli("config", "get", *resource), 30, f"the removal of the throttle of {resource}")
+        wait_until(lambda: "throttled" not in cli("config", "get", *resource), f"the removal of the throttle of {resource}")
 
 
 def test_features_are_listed_and_changed(cli):
@@ -104,7 +104,7 @@ def test_a_move_under_way_is_listed_and_cancelled(cli):
     assert "nothing to cancel" in cli("cluster", "reassign", "--cancel", "--topic", "moved")
     assert "cancelled the reassignment of slow-0" in cli("cluster", "reassign", "--cancel", "--topic", "slow")
     assert "no reassignment is in progress" in cli("cluster", "reassign", "--list")
-    wait_until(lambda: partitions(cli, "slow")[0]["replicas"] == [1], 30, "the return to the original replica")
+    wait_until(lambda: partitions(cli, "slow")[0]["replicas"] == [1], "the return to the original replica")
     for broker in (1, 2):
         cli("config", "set", "broker", broker, "--unset", "leader.replication.throttled.rate",
             "--unset", "follower.replication.throttled.rate")
@@ -119,7 +119,7 @@ def test_a_lost_node_is_named(kafka, cli):
         problems = problems_of(cli)
         kinds = {problem["kind"] for problem in problems}
         return problems if {"fenced_broker", "offline", "under_min_isr", "lagging_voter"} <= kinds else None
-    problems = wait_until(named, 90, "the fencing of a killed Kafka")
+    problems = wait_until(named, "the fencing of a killed Kafka")
     where = {(p["kind"], p["topic"], p["partition"]) for p in problems if "topic" in p}
     assert ("offline", "lonely", 0) in where and ("under_min_isr", "strict", 0) in where, where
     assert {("node", 3)} == {("node", p["node"]) for p in problems if "node" in p}, problems
@@ -131,10 +131,10 @@ def test_a_lost_node_is_named(kafka, cli):
 
 def test_leaders_are_elected(kafka, cli):
     kafka.nodes[2].start()
-    cli("cluster", "health", "--wait", 60)
+    cli("cluster", "health", "--wait", WAIT_SECONDS)
     said = cli("cluster", "elect", "preferred", "--topic", "moved")
     assert "elected a leader for moved-" in said, said
-    wait_until(lambda: all(p["leader"] == p["replicas"][0] for p in partitions(cli, "moved")), 30, "the change to the preferred leaders")
+    wait_until(lambda: all(p["leader"] == p["replicas"][0] for p in partitions(cli, "moved")), "the change to the preferred leaders")
     assert "no election is needed" in cli("cluster", "elect", "preferred", "--topic", "moved", "--partition", 0)
     cli("cluster", "elect", "preferred", "--all")
     assert "no election is needed" in cli("cluster", "elect", "unclean", "--topic", "moved")

@@ -22,7 +22,7 @@ from cairn_process import CAIRN, Cairn, run
 from clusters import temporary_node
 from command_line import Cli
 from failing_commands import closed_address
-from waiting import TimedOut, wait_for_records, wait_until
+from waiting import WAIT_SECONDS, TimedOut, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.cluster(auto_create_topics_enable="false", offsets_topic_num_partitions=3), pytest.mark.seconds(45)]
 
@@ -62,7 +62,7 @@ class Command(Cli):
     def into(self, path, *arguments):
         """Its exit code and what it says, with its output going to a file."""
         with open(path, "w") as out:
-            done = subprocess.run(self.command(*arguments), text=True, stdout=out, stderr=subprocess.PIPE, timeout=60)
+            done = subprocess.run(self.command(*arguments), text=True, stdout=out, stderr=subprocess.PIPE, timeout=WAIT_SECONDS)
         return done.returncode, done.stderr
 
 
@@ -85,7 +85,7 @@ def test_help_of_every_command_has_an_example():
 
 
 def test_it_starts_at_once():
-    wait_until(lambda: timed(lambda: run(CAIRN, "--version")) < 0.5, 30, "a start within half a second")
+    wait_until(lambda: timed(lambda: run(CAIRN, "--version")) < 0.5, "a start within half a second")
 
 
 def timed(call):
@@ -250,7 +250,7 @@ def test_following_waits_for_a_topic(cairn):
 
 def exit_code(process):
     """Not by communicate(), which would end its input."""
-    wait_until(lambda: process.poll() is not None, 30, f"the end of {process.args}")
+    wait_until(lambda: process.poll() is not None, f"the end of {process.args}")
     return process.returncode
 
 
@@ -276,13 +276,13 @@ def test_a_signal_ends_whatever_waits(cairn):
     producer = cairn.start("produce", "interrupted", stdin=subprocess.PIPE)
     producer.stdin.write("whole\nhalf")
     producer.stdin.flush()
-    wait_for_records(lambda: cairn("consume", "interrupted", "--exit") == "whole\n", 30, "the first line")
+    wait_for_records(lambda: cairn("consume", "interrupted", "--exit") == "whole\n", "the first line")
     code, said = ends_soon(producer)
     assert code == 1 and "1 records delivered" in said, (code, said)
     assert cairn("consume", "interrupted", "--exit") == "whole\n"
     for signal_ in (signal.SIGINT, signal.SIGTERM):
         nowhere = cairn.start("consume", "nowhere")
-        wait_until(lambda: catches(nowhere, signal_), 30, "a signal handler")
+        wait_until(lambda: catches(nowhere, signal_), "a signal handler")
         code, said = ends_soon(nowhere, signal_)
         # It fails while it looks for the topic. On a slow machine it may already follow it, and then a signal is the usual end.
         assert code == (0 if "waiting for topic" in said else 1), (code, said)
@@ -290,11 +290,11 @@ def test_a_signal_ends_whatever_waits(cairn):
     for command in (("topic", "list"), ("produce", "interrupted", cairn.folder / "lines")):
         with socket.create_server(("127.0.0.1", 0)) as mute:
             process = cairn.start(*command, bootstrap=f"127.0.0.1:{mute.getsockname()[1]}")
-            wait_until(lambda: select.select([mute], [], [], 0)[0], 30, "a connection")
+            wait_until(lambda: select.select([mute], [], [], 0)[0], "a connection")
             assert ends_soon(process)[0] == 1
     cairn("perf", "produce", "interrupted", "-n", 5000, "-s", 1000)
     unread = cairn.start("consume", "interrupted")  # its pipe is full, and stays so
-    wait_until(lambda: is_full(unread.stdout), 30, "a full pipe")
+    wait_until(lambda: is_full(unread.stdout), "a full pipe")
     ends_soon(unread)
 
 
@@ -305,10 +305,10 @@ def test_a_signal_that_comes_twice_is_one(cairn):
     command = cairn.command("produce", "signalled", cairn.folder / "lines", "--rate", 10)
     with subprocess.Popen(["timeout", "-s", "INT", "90", *command], stderr=subprocess.PIPE, text=True) as timeout:
         try:
-            wait_for_records(lambda: cairn("consume", "signalled", "--exit"), 60, "the first record")
+            wait_for_records(lambda: cairn("consume", "signalled", "--exit"), "the first record")
         finally:
             timeout.send_signal(signal.SIGALRM)  # its time is up
-        assert "stopped before" in timeout.communicate(timeout=60)[1]
+        assert "stopped before" in timeout.communicate(timeout=WAIT_SECONDS)[1]
     cairn.node.process.send_signal(signal.SIGTERM)
     time.sleep(0.01)
     cairn.node.stop()  # which wants it to end with 0
@@ -321,14 +321,15 @@ def test_a_standard_stream_that_is_closed_is_no_other(cairn):
     for command, why in (("produce closed <&-", "cannot read standard input"),
                          ("topic list >&-", "Bad file descriptor"), ("consume closed --exit >&-", "Bad file descriptor")):
         done = subprocess.run(["bash", "-c", f"'{CAIRN}' -b {cairn.node.bootstrap} {command}"], text=True,
-                              stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, timeout=30)
+                              stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, timeout=WAIT_SECONDS)
         assert done.returncode == 1 and why in done.stderr, (command, done)
 
 
 @pytest.mark.parametrize("redirection", ["2>&-", "2>/dev/full"])
 def test_a_message_that_cannot_be_written_changes_no_result(cairn, redirection):
     def code_of(command):
-        return subprocess.run(["bash", "-c", f"'{CAIRN}' -b {cairn.node.bootstrap} {command} {redirection}"], timeout=60).returncode
+        return subprocess.run(["bash", "-c", f"'{CAIRN}' -b {cairn.node.bootstrap} {command} {redirection}"],
+                              timeout=WAIT_SECONDS).returncode
     assert code_of("topic describe absent") == 1
     assert code_of("topic list -X no.such.property=1") == 0  # with a warning
 
@@ -370,7 +371,7 @@ def test_what_appears_later_is_read_too(cairn):
     def both_follow():
         cairn("produce", "later", stdin="probe\n")
         return len(select.select([by_name.stdout, by_pattern.stdout], [], [], 0.1)[0]) == 2
-    wait_for_records(both_follow, 60, "a record at both consumers")
+    wait_for_records(both_follow, "a record at both consumers")
     cairn("produce", "later", stdin="last probe\n")
     for process in (by_name, by_pattern):
         assert next((line for line in process.stdout if line != "probe\n"), None) == "last probe\n"
@@ -476,9 +477,9 @@ def test_a_broker_that_is_gone_is_forgotten(cairn):
         second.start()
         assert "broker 2 serves" in cairn.refused("cluster", "unregister", 2)
         second.stop()
-        wait_until(lambda: [b["id"] for b in cairn.json("cluster", "info")["brokers"] if b["fenced"]], 30, "fencing")
+        wait_until(lambda: [b["id"] for b in cairn.json("cluster", "info")["brokers"] if b["fenced"]], "fencing")
         assert "unregistered broker 2" in cairn("cluster", "unregister", 2)
-        assert cairn("cluster", "health", "--wait", 30).startswith("healthy")
+        assert cairn("cluster", "health", "--wait", WAIT_SECONDS).startswith("healthy")
         assert "BROKER_ID_NOT_REGISTERED" in cairn.refused("cluster", "unregister", 2)
         assert "cairn cluster info" in cairn.refused("config", "get", "broker", 2)
     finally:
@@ -559,7 +560,7 @@ def test_progress_is_shown_on_a_terminal_only(cairn):
             seen += part
     except OSError:
         pass
-    assert process.wait(60) == 0 and b"record" in seen, seen
+    assert process.wait(WAIT_SECONDS) == 0 and b"record" in seen, seen
 
 
 def test_the_quickest_way_in_works(cairn):

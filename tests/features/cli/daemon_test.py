@@ -12,8 +12,8 @@ def test_relative_paths_mean_the_same_as_in_the_foreground(folder):
     run(CAIRN, "kafka-server-start", "-daemon", "server.properties", cwd=folder)
     pid = int((folder / "logs/kafkaServer.pid").read_text())
     try:
-        wait_until(lambda: (folder / "logs/kafkaServer.ready").read_text().startswith("ready"), 30, "the start of the node")
+        wait_until(lambda: (folder / "logs/kafkaServer.ready").read_text().startswith("ready"), "the start of the node")
     finally:
         run(CAIRN, "kafka-server-stop", cwd=folder)
-        wait_until(lambda: not os.path.exists(f"/proc/{pid}/exe"), 30, "the end of the node")
+        wait_until(lambda: not os.path.exists(f"/proc/{pid}/exe"), "the end of the node")
     assert (folder / "data/meta.properties").exists()

@@ -89,15 +89,15 @@ def test_a_dry_run_changes_nothing_in_a_cluster(cluster, cli, folder):
     cli("group", "reset", "g", "--topic", "still", "--to", "beginning")
     cli("group", "reset", "shared", "--share", "--topic", "still", "--to", "beginning")
     cli("feature", "downgrade", "streams.version=0")
-    first = Client(cluster.nodes[0].bootstrap, 60)
-    coordinator = wait_until(lambda: (found := coordinator_of(first, "open", 1))[0] == 0 and found[1], 60, "the coordinator")
+    first = Client(cluster.nodes[0].bootstrap)
+    coordinator = wait_until(lambda: (found := coordinator_of(first, "open", 1))[0] == 0 and found[1], "the coordinator")
     producer = Owner(cluster.nodes[coordinator - 1].bootstrap, "open", timeout_ms=900_000)
     producer.client = first
     assert producer.write("still", b"open")[0] == 0
     plan = folder / "plan.json"
     plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": "still", "partition": 0, "replicas": [2]}]}))
     directory = re.search(r"directory.id=(\S+)", (cluster.nodes[2].directory / "data/meta.properties").read_text())[1]
-    before = wait_until(lambda: (state := state_of(cairn)) == state_of(cairn) and state, 30, "a steady state")
+    before = wait_until(lambda: (state := state_of(cairn)) == state_of(cairn) and state, "a steady state")
     assert before["cluster reassign --list"] and before["transaction"] == "Ongoing"
     for form in ONLINE:
         assert cairn(*form.format(plan=plan, directory=directory).split(), "--dry-run"), form

@@ -8,7 +8,7 @@ import pytest
 
 from command_line import Cli
 from left_open import Producer
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = [pytest.mark.cluster(shared=True, auto_create_topics_enable="false", offsets_topic_num_partitions=1,
                                   transaction_state_log_num_partitions=1), pytest.mark.seconds(20)]
@@ -36,14 +36,14 @@ def test_records_are_trimmed_during_an_export(cli):
     with reading(cli, "trimmed", "--exit") as export:
         cli("topic", "trim", "trimmed", "--before", RECORDS - 10)
         numbers = [int(line) for line in export.stdout]
-        assert f"skipped offsets {numbers[-11] + 1} to {RECORDS - 11}" in export.stderr.read() and export.wait(60) == 1
+        assert f"skipped offsets {numbers[-11] + 1} to {RECORDS - 11}" in export.stderr.read() and export.wait(WAIT_SECONDS) == 1
 
 
 def test_the_topic_is_deleted_during_an_export(cli):
     fill(cli, "deleted")
     with reading(cli, "deleted", "--exit") as export:
         cli("topic", "delete", "deleted")
-        assert "was deleted before" in export.communicate(timeout=60)[1] and export.returncode == 1
+        assert "was deleted before" in export.communicate(timeout=WAIT_SECONDS)[1] and export.returncode == 1
 
 
 def test_a_topic_that_is_created_again_is_read_from_its_start(cli):
@@ -55,7 +55,7 @@ def test_a_topic_that_is_created_again_is_read_from_its_start(cli):
         cli("topic", "create", "again")
         cli("produce", "again", stdin="a\nb\nc\n")
         follower.send_signal(signal.SIGCONT)
-        printed, said = follower.communicate(timeout=60)
+        printed, said = follower.communicate(timeout=WAIT_SECONDS)
         assert printed.split() == ["a", "b", "c"] and "created again" in said
 
 
@@ -98,7 +98,7 @@ def test_a_reset_that_fails_in_part_prints_what_it_has_changed(cli):
         cli("produce", topic, stdin="a\n")
     cli("consume", "free", "guarded", "-e", "-g", "g")
     cli("acl", "allow", "--principal", "ANONYMOUS", "--topic", "guarded", "--operation", "Describe")
-    wait_until(lambda: "guarded" in cli("acl", "list"), 30, "the ACL")
+    wait_until(lambda: "guarded" in cli("acl", "list"), "the ACL")
     assert cli.json("group", "reset", "g", "--to", "beginning", code=1) == [{"topic": "free", "partition": 0, "from": 1, "to": 0}]
 
 

@@ -62,12 +62,12 @@ def test_a_saved_assignment_restores_the_log_directories(folder, toolbox, cluste
     plan.write_text(moved)
     tool = (*servers, "--reassignment-json-file", plan)
     assert "Successfully started moving log directory" in own_tool("reassign-partitions", *tool, "--execute")
-    wait_until(lambda: "completed successfully" in own_tool("reassign-partitions", *tool, "--verify"), 30, "the move")
+    wait_until(lambda: "completed successfully" in own_tool("reassign-partitions", *tool, "--verify"), "the move")
     assert own_tool("reassign-partitions", *tool, "--verify") == toolbox("reassign-partitions", *tool, "--verify")
     assert current() == moved
     plan.write_text(saved)
     assert f"to {first}" in cli("cluster", "reassign", "--file", plan)
-    wait_until(lambda: current() == saved, 30, "the move back")
+    wait_until(lambda: current() == saved, "the move back")
 
 
 def test_a_payload_file_provides_the_values(node, cli, folder):

@@ -13,6 +13,7 @@ from clusters import temporary_kafka, temporary_node
 from kafka_process import Toolbox
 from tool_steps import LIKE_KAFKA, Recording
 from transcripts import kafka_transcript
+from waiting import WAIT_SECONDS
 
 
 def in_order(separator):
@@ -86,7 +87,7 @@ PARTS = (steps.topics, more_topics, steps.configs, steps.quotas, steps.produce_a
 
 
 def run_cairn_as(name, *arguments, stdin=None):
-    done = subprocess.run([CAIRN, f"kafka-{name}", *arguments], input=stdin or "", text=True, timeout=120, stdout=subprocess.PIPE)
+    done = subprocess.run([CAIRN, f"kafka-{name}", *arguments], input=stdin or "", text=True, timeout=WAIT_SECONDS, stdout=subprocess.PIPE)
     return done.returncode, done.stdout
 
 

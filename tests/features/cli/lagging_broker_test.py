@@ -14,7 +14,7 @@ def test_a_created_topic_is_found_by_the_next_command(cluster):
     for node, disk in disks.items():
         node.spawn(environment=preloaded(disk))
     for node in cluster.nodes:
-        node.await_ready(60)
+        node.await_ready()
     active = cluster.active()
     follower = next(node for node in cluster.nodes if node is not active)
     disks[follower].set(sync_delay_us=300_000)

@@ -15,7 +15,7 @@ import pytest
 
 from cairn_process import CAIRN
 from clusters import temporary_folder
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import Client
 
 pytestmark = pytest.mark.seconds(20)
@@ -36,7 +36,7 @@ class Local:
     def run(self, *words, code=0, stdin=None):
         """What it prints; its exit code must be this."""
         self.assert_no_node_died()
-        done = subprocess.run(self.command(*words), text=True, capture_output=True, input=stdin, timeout=120,
+        done = subprocess.run(self.command(*words), text=True, capture_output=True, input=stdin, timeout=WAIT_SECONDS,
                               env={**os.environ, "KAFKA_NODE_ID": "77"})
         if words[:2] in (("local", "start"), ("local", "stop")):
             self.note_running()
@@ -63,7 +63,7 @@ class Local:
 
     def pids(self):
         done = subprocess.run(self.command("local", "status", "--json", "--timeout", "1"), text=True,
-                              capture_output=True, timeout=60)
+                              capture_output=True, timeout=WAIT_SECONDS)
         return {node["id"]: node["pid"] for node in json.loads(done.stdout)["nodes"]}
 
 
@@ -75,7 +75,7 @@ def alive(pid):
 
 
 def knows_topic(address, topic):
-    with contextlib.closing(Client(address, 30)) as client, contextlib.suppress(AssertionError):
+    with contextlib.closing(Client(address)) as client, contextlib.suppress(AssertionError):
         return client.partitions(topic)
 
 
@@ -87,7 +87,7 @@ def shared_local():
             yield local
         finally:
             if (local.directory / "cluster.json").exists():
-                subprocess.run(local.command("local", "stop"), capture_output=True, timeout=120)
+                subprocess.run(local.command("local", "stop"), capture_output=True, timeout=WAIT_SECONDS)
 
 
 @pytest.fixture
@@ -126,14 +126,14 @@ def test_what_a_lost_node_leaves_is_named(local):
     pid = local.pids()[victim]
     local.running.remove(pid)
     os.kill(pid, signal.SIGKILL)
-    wait_until(lambda: not alive(pid), 30, "the end of a killed node")
+    wait_until(lambda: not alive(pid), "the end of a killed node")
     assert "stopped" in local.run("local", "status", code=1)
 
     def named():
         problems = json.loads(local.run("cluster", "health", "--json", code=1).splitlines()[0])["problems"]
         kinds = {problem["kind"] for problem in problems}
         return problems if {"fenced_broker", "under_replicated"} <= kinds else None
-    problems = wait_until(named, 60, "the fencing of the killed node")
+    problems = wait_until(named, "the fencing of the killed node")
     lost = [p for p in problems if p["kind"] == "under_replicated" and p["topic"] == "orders"]
     assert len(lost) == 6 and all(p["missing"] == [victim] for p in lost), problems
     assert [p["node"] for p in problems if p["kind"] == "fenced_broker"] == [victim]
@@ -144,7 +144,7 @@ def test_what_a_lost_node_leaves_is_named(local):
     assert "no such partition" in local.run("topic", "describe", "--unavailable")
     assert "no such partition" in local.run("topic", "describe", "--under-min-isr", "orders")
     assert any(b["fenced"] and b["id"] == victim for b in local.json("cluster", "info")["brokers"])
-    wait_until(lambda: "lagging_voter" in local.run("cluster", "health", "--json", code=1), 60,
+    wait_until(lambda: "lagging_voter" in local.run("cluster", "health", "--json", code=1),
                "the naming of a voter that is gone")
 
 
@@ -153,8 +153,8 @@ def test_min_isr_not_reached_is_named(local):
 
     def kinds():
         return {p["kind"] for p in local.json("cluster", "health", code=1)["problems"] if p.get("topic") == "orders"}
-    wait_until(lambda: kinds() == {"under_min_isr"}, 30, "under_min_isr as the only problem of the topic")
-    wait_until(lambda: [len(t["partitions"]) for t in local.json("topic", "describe", "--under-min-isr")][:1] == [6], 30,
+    wait_until(lambda: kinds() == {"under_min_isr"}, "under_min_isr as the only problem of the topic")
+    wait_until(lambda: [len(t["partitions"]) for t in local.json("topic", "describe", "--under-min-isr")][:1] == [6],
                "the listing of six partitions under min ISR")
     local.run("config", "set", "topic", "orders", "--unset", "min.insync.replicas")
 
@@ -165,14 +165,14 @@ def test_it_comes_back_with_the_next_start(local):
     assert f"started node {lost};" in local.run("local", "start")
     after = local.pids()
     assert {i: p for i, p in after.items() if before[i]} == {i: p for i, p in before.items() if p}, (before, after)
-    assert "healthy" in local.run("cluster", "health", "--wait", 60)
+    assert "healthy" in local.run("cluster", "health", "--wait", WAIT_SECONDS)
     assert sorted(map(int, local.run("consume", "orders", "--exit").split())) == list(range(100))
 
 
 def test_moves_and_elections(local):
     local.run("topic", "create", "moved", "-p", 3, "-r", 2)
     # Each of the next commands may read the metadata of any broker.
-    wait_until(lambda: all(knows_topic(address, "moved") for address in local.bootstrap.split(",")), 30, "the topic on every broker")
+    wait_until(lambda: all(knows_topic(address, "moved") for address in local.bootstrap.split(",")), "the topic on every broker")
     plan = local.run("cluster", "reassign", "--topic", "moved", "--brokers", "1,2", "--dry-run", "--json")
     (local.directory / "plan.json").write_text(plan)
     local.run("cluster", "reassign", "--topic", "moved", "--brokers", "1,2", "--wait")
@@ -183,10 +183,10 @@ def test_moves_and_elections(local):
     assert "no reassignment is in progress" in local.run("cluster", "reassign", "--list")
     assert "nothing to cancel" in local.run("cluster", "reassign", "--cancel")
     local.run("cluster", "reassign", "--topic", "moved", "--partition", 0, "--replicas", "9", code=1)
-    local.run("cluster", "health", "--wait", 60)
+    local.run("cluster", "health", "--wait", WAIT_SECONDS)
     local.run("cluster", "elect", "preferred", "--all")
     wait_until(lambda: all(p["leader"] == p["replicas"][0] for t in local.json("topic", "describe", "orders", "moved")
-                           for p in t["partitions"]), 30, "the change to the preferred leaders")
+                           for p in t["partitions"]), "the change to the preferred leaders")
     assert "no election is needed" in local.run("cluster", "elect", "preferred", "--topic", "orders", "--partition", 0)
     assert "no election is needed" in local.run("cluster", "elect", "unclean", "--topic", "orders")
     assert "UNKNOWN_TOPIC" in local.run("cluster", "elect", "preferred", "--topic", "nowhere", code=1)
@@ -249,7 +249,7 @@ def test_a_node_that_cannot_start_is_quoted_and_the_others_end(local):
 def test_two_starts_at_once_are_one(local):
     both = [subprocess.Popen(local.command("local", "start"), text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
             for _ in range(2)]
-    said = [process.communicate(timeout=120) for process in both]
+    said = [process.communicate(timeout=WAIT_SECONDS) for process in both]
     assert 0 in [process.returncode for process in both], said
     for process, (_, errors) in zip(both, said):
         assert process.returncode == 0 or "locked by another `cairn local` command" in errors, errors
@@ -267,7 +267,7 @@ def test_a_start_that_waits_for_the_lock_keeps_what_the_holder_has_stored(local)
             waiting.wait(1)
         stored = json.loads(description.read_text()) | {"overrides": ["num.partitions=7"]}
         description.write_text(json.dumps(stored))
-    assert waiting.wait(120) == 0
+    assert waiting.wait(WAIT_SECONDS) == 0
     local.note_running()
     local.run("local", "stop")
     assert json.loads(description.read_text()) == stored
@@ -288,6 +288,6 @@ def test_a_tiered_cluster_uploads_to_a_folder_of_its_own(folder):
         local.start("--brokers", 1, "--port", 0, "--tiered")
         local.run("topic", "create", "t", "-c", "remote.storage.enable=true", "-c", "segment.bytes=1048576")
         local.run("produce", "t", stdin=("x" * 999 + "\n") * 3000)
-        wait_until(lambda: any(local.directory.rglob("*.rsm-manifest")), 60, "an upload")
+        wait_until(lambda: any(local.directory.rglob("*.rsm-manifest")), "an upload")
     finally:
-        subprocess.run(local.command("local", "stop"), capture_output=True, timeout=120, check=False)
+        subprocess.run(local.command("local", "stop"), capture_output=True, timeout=WAIT_SECONDS, check=False)

@@ -14,6 +14,7 @@ import pytest
 from cairn_process import CAIRN
 from failing_commands import closed_address
 from namespaces import in_namespaces
+from waiting import WAIT_SECONDS
 
 pytestmark = pytest.mark.seconds(10)
 
@@ -28,7 +29,7 @@ class User:
 
     def __call__(self, *words, code=0, cwd=None, **variables):
         done = subprocess.run([CAIRN, *map(str, words)], env=self.environment | variables, cwd=cwd or self.home, text=True,
-                              stdin=subprocess.DEVNULL, capture_output=True, timeout=120)
+                              stdin=subprocess.DEVNULL, capture_output=True, timeout=WAIT_SECONDS)
         assert done.returncode == code, done
         return done.stdout + done.stderr
 

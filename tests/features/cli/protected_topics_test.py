@@ -12,7 +12,7 @@ from cairn_process import Cairn
 from command_line import Cli
 from kafka_process import Kafka
 from needs import need_jars
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import DELETE_TOPICS, Client, array, string
 
 KEY = "cairn.protected.topics"
@@ -70,7 +70,7 @@ def test_a_mistake_does_not_pass_for_protection(node, cli):
     assert protections(cli) == {"orders": None}
     node.stop()
     node.settings[KEY] = "orders"
-    done = subprocess.run(node.command(), capture_output=True, text=True, timeout=60, check=False)
+    done = subprocess.run(node.command(), capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
     assert done.returncode != 0 and "cairn topic protect" in done.stderr, done
 
 
@@ -78,7 +78,8 @@ def delete_on_a_terminal(cli, typed, *words):
     main, side = pty.openpty()
     try:
         os.write(main, typed)
-        return subprocess.run(cli.command("topic", "delete", *words), stdin=side, capture_output=True, text=True, timeout=60, check=False)
+        return subprocess.run(cli.command("topic", "delete", *words), stdin=side, capture_output=True, text=True, timeout=WAIT_SECONDS,
+                              check=False)
     finally:
         os.close(main)
         os.close(side)
@@ -125,7 +126,7 @@ def test_kafka_starts_on_metadata_with_protected_topics_and_is_not_said_to_prote
             assert done.returncode == 1 and "Kafka and Cairn before 0.4.0 do not enforce" in done.stderr, done
         cli("config", "set", "broker", "default", "log.retention.ms=86400000")
         cli("topic", "delete", "orders")
-        wait_until(lambda: not protections(cli), 60, "the deletion")
+        wait_until(lambda: not protections(cli), "the deletion")
     finally:
         kafka.kill()
         node.kill()

@@ -2,7 +2,7 @@
 """A throttled `cairn cluster reassign --wait` leaves other reassignments as they are."""
 import pytest
 
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = [pytest.mark.seconds(15), pytest.mark.cluster(size=3, min_insync_replicas=1)]
 THROTTLE = ("--throttle", "1KB")
@@ -25,9 +25,9 @@ def is_throttled(cli, *resource):
 def test_another_throttle_remains(cli, topics):
     cli("perf", "produce", "slow", "--records", 20_000, "--size", 1000)
     move(cli, "slow", 2, *THROTTLE)
-    wait_until(lambda: is_throttled(cli, "topic", "slow"), 30, "the throttle")
+    wait_until(lambda: is_throttled(cli, "topic", "slow"), "the throttle")
     assert "remains in effect for other reassignments" in move(cli, "empty", 3, *THROTTLE, "--wait")
-    wait_until(lambda: not is_throttled(cli, "topic", "empty"), 30, "the removal of the finished throttle")
+    wait_until(lambda: not is_throttled(cli, "topic", "empty"), "the removal of the finished throttle")
     assert all(is_throttled(cli, *resource) for resource in (("topic", "slow"), ("broker", 1), ("broker", 2)))
     assert [entry["topic"] for entry in cli.json("cluster", "reassign", "--list")] == ["slow"]
 
@@ -37,7 +37,7 @@ def test_an_unthrottled_reassignment_gets_no_throttle(cluster, cli, topics):
     move(cli, "slow", 2)
     assert "remains in effect" not in move(cli, "empty", 3, *THROTTLE, "--wait")
     for resource in (("topic", "empty"), ("topic", "slow"), ("broker", 1), ("broker", 3)):
-        wait_until(lambda resource=resource: not is_throttled(cli, *resource), 30, f"no throttle on {resource}")
+        wait_until(lambda resource=resource: not is_throttled(cli, *resource), f"no throttle on {resource}")
     assert [entry["topic"] for entry in cli.json("cluster", "reassign", "--list")] == ["slow"]
 
 
@@ -51,7 +51,7 @@ def test_a_throttled_move_leaves_a_broker_that_is_down(cluster, cli):
 def test_the_rates_are_removed_although_the_topic_was_deleted(cli, topics):
     cli("perf", "produce", "slow", "--records", 20_000, "--size", 1000)
     with cli.in_background("cluster", "reassign", "--topic", "slow", "--partition", 0, "--replicas", 2, *THROTTLE, "--wait") as waiting:
-        wait_until(lambda: cli.json("cluster", "reassign", "--list"), 10, "the move")
+        wait_until(lambda: cli.json("cluster", "reassign", "--list"), "the move")
         cli("topic", "delete", "slow")
-        waiting.wait(10)
-    wait_until(lambda: not is_throttled(cli, "broker", 1), 5, "the removal of the rate")
+        waiting.wait(WAIT_SECONDS)
+    wait_until(lambda: not is_throttled(cli, "broker", 1), "the removal of the rate")

@@ -12,7 +12,7 @@ from kafka_process import TOOLS, Kafka, Toolbox, java
 from needs import need_jars
 from tool_steps import assert_same_output, normalise
 from transcripts import kafka_transcript
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(30)]
 
@@ -54,11 +54,11 @@ class ToolRecorder:
         log = node.directory / "data/__cluster_metadata-0/00000000000000000000.log"
 
         def listing():
-            done = subprocess.run(java(TOOLS["metadata-shell"], "--snapshot", log, *arguments), text=True, timeout=120,
+            done = subprocess.run(java(TOOLS["metadata-shell"], "--snapshot", log, *arguments), text=True, timeout=WAIT_SECONDS,
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
             status, output = done.returncode, normalise(done.stdout, EXTRA)
             return output.strip() and "no such file" not in output and (status, output)
-        self.note("metadata-shell", " ".join(arguments), wait_until(listing, 60, f"output for {arguments}"))
+        self.note("metadata-shell", " ".join(arguments), wait_until(listing, f"output for {arguments}"))
 
     def replica_verification(self, *arguments):
         """The tool reports the lag until it is killed. Records its other lines and the first lag report that repeats, without
@@ -119,7 +119,7 @@ def record_with_all_nodes(recorder):
 def record_with_a_stopped_node(recorder):
     """Node 3 has completed a controlled shutdown."""
     wait_until(lambda: "Isr: 1,2" in recorder.tool("topics", "--bootstrap-server", recorder.cluster.nodes[0].bootstrap, "--describe",
-                                                   "--topic", "words", "--under-replicated-partitions"), 60, "a smaller ISR")
+                                                   "--topic", "words", "--under-replicated-partitions"), "a smaller ISR")
     recorder.step("topics", "--describe", "--topic", "words")
     recorder.step("topics", "--describe", "--topic", "words", "--under-replicated-partitions")
     recorder.step("topics", "--describe", "--topic", "words", "--at-min-isr-partitions")
@@ -139,7 +139,7 @@ def record_with_a_stopped_node(recorder):
 
 def record_after_the_restart(recorder):
     to = ("--bootstrap-server", recorder.cluster.bootstrap)
-    wait_until(lambda: recorder.run("topics", [*to, "--describe", "--under-replicated-partitions"]) == (0, ""), 60, "all in sync")
+    wait_until(lambda: recorder.run("topics", [*to, "--describe", "--under-replicated-partitions"]) == (0, ""), "all in sync")
     recorder.replica_verification("--topics-include", "words", "--time", -2)
 
 
@@ -148,7 +148,7 @@ def record_outputs(recorder):
     record_with_all_nodes(recorder)
     recorder.cluster.nodes[2].stop()
     record_with_a_stopped_node(recorder)
-    recorder.cluster.nodes[2].start(seconds=120)
+    recorder.cluster.nodes[2].start()
     record_after_the_restart(recorder)
     return recorder.outputs
 

@@ -44,8 +44,8 @@ class Killer(threading.Thread):
                 node.kill()
                 self.kills += 1
                 time.sleep(2)
-                node.start(seconds=60)
-                wait_until(lambda: in_sync(self.cluster), 90, f"all in sync after kill {self.kills}")
+                node.start()
+                wait_until(lambda: in_sync(self.cluster), f"all in sync after kill {self.kills}")
         except Exception as failure:
             self.failure = failure
             self.ending.set()

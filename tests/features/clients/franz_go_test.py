@@ -39,14 +39,14 @@ def kgo_tests_that_need_a_broker():
 @ON_BOTH
 def test_a_go_program_works(cluster, replicas):
     need_clients(GO_CLIENT)
-    print(run(GO_CLIENT, cluster.bootstrap, seconds=120))
+    print(run(GO_CLIENT, cluster.bootstrap))
 
 
 @ON_BOTH
 @pytest.mark.parametrize("fault", ["timeout", "lost-commit"])
 def test_a_transactional_producer_recovers(cluster, replicas, fault):
     need_clients(GO_CLIENT)
-    print(run(GO_CLIENT, cluster.bootstrap, "recover", fault, seconds=120))
+    print(run(GO_CLIENT, cluster.bootstrap, "recover", fault))
 
 
 @pytest.mark.parametrize("replicas", [pytest.param(1, marks=[ONE_SHARD, pytest.mark.long]), pytest.param(3, marks=THREE_NODES)])

@@ -67,7 +67,7 @@ def write_fixed_batches(broker):
         batch = record_batch(values, FAR_AHEAD + first, (7, 0, first), 0, keys)
         if number % 2:  # level 0, because the output of the others depends on the version of zlib
             batch = record_batch(values, FAR_AHEAD + first, (7, 0, first), GZIP, keys, gzip.compress(batch[61:], 0, mtime=0))
-        wait_for_records(lambda: client.produce("dumped", 0, batch) == (0, first), 30, f"records at {first}")
+        wait_for_records(lambda: client.produce("dumped", 0, batch) == (0, first), f"records at {first}")
 
 
 def dump(c):
@@ -139,11 +139,11 @@ def test_dump_log_reads_compressed_batches(recording):
     """The size of these batches depends on the version of zlib, so their records are compared with the input instead of
     the transcript. This case is the last, because the transcript does not have its topic."""
     broker, values = recording.broker, [b"%d " % i + b"x" * 1000 for i in range(10 * IN_A_BATCH)]
-    with contextlib.closing(Client(broker.bootstrap, 60)) as client:
+    with contextlib.closing(Client(broker.bootstrap)) as client:
         assert client.create_topic("compressed") == 0
         for first in range(0, len(values), IN_A_BATCH):
             batch = record_batch(values[first:first + IN_A_BATCH], producer=(8, 0, first), attributes=GZIP)
-            wait_for_records(lambda: client.produce("compressed", 0, batch) == (0, first), 30, f"records at {first}")
+            wait_for_records(lambda: client.produce("compressed", 0, batch) == (0, first), f"records at {first}")
     broker.stop()
     segment = broker.directory / "data/compressed-0/00000000000000000000.log"
     assert segment.stat().st_size < sum(map(len, values)) / 10

@@ -57,5 +57,5 @@ def test_a_consumer_that_fetches_its_offsets_itself_survives_a_moved_coordinator
     consumer = confluent_kafka.Consumer({"bootstrap.servers": node.bootstrap, "group.id": "g", "auto.offset.reset": "earliest"})
     with contextlib.closing(consumer):
         consumer.subscribe(["t"], on_assign=assign_at_committed)
-        wait_for_records(lambda: (record := consumer.poll(0.2)) is not None and record.value() == b"apples", 30, "the record")
+        wait_for_records(lambda: (record := consumer.poll(0.2)) is not None and record.value() == b"apples", "the record")
     assert relay.has_refused

@@ -15,7 +15,7 @@ from cairn_process import CAIRN, run
 from clusters import temporary_kafka
 from command_line import Cli
 from kafka_process import TOOLS, Toolbox, java
-from waiting import eventually, wait_for_records, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_for_records, wait_until
 
 pytestmark = pytest.mark.seconds(60)
 
@@ -113,7 +113,7 @@ def test_every_partitioner_and_acks_write_all(node, file):
     cairn(node, "topic", "create", "by-batch", "-p", PARTITIONS)
     cairn(node, "produce", "by-batch", file, "-K", ":", "--partitioner", "sticky", "--acks", 1)
     read = lambda topic: cairn(node, "consume", topic, "--exit", "-f", "%p " + FORMAT).splitlines()  # noqa: E731
-    in_turn = wait_for_records(lambda: len(lines := read("in-turn")) >= RECORDS and lines, 30, "writing what nobody waits for")
+    in_turn = wait_for_records(lambda: len(lines := read("in-turn")) >= RECORDS and lines, "writing what nobody waits for")
     by_batch = read("by-batch")
     for lines in (in_turn, by_batch):
         same_lines([line.split(" ", 1)[1] for line in lines], LINES, "partitioned")
@@ -133,7 +133,7 @@ def test_a_pattern_takes_in_the_topics_that_match(node, file):
 def group_partitions(node, group):
     """Of the group's description; none while there is no such group."""
     done = subprocess.run([CAIRN, "--bootstrap", node.bootstrap, "group", "describe", group, "--json"], text=True,
-                          capture_output=True, timeout=60)
+                          capture_output=True, timeout=WAIT_SECONDS)
     described = json.loads(done.stdout)
     assert described or "GROUP_ID_NOT_FOUND" in done.stderr, done.stderr
     return described[0]["partitions"] if described else []
@@ -159,7 +159,7 @@ def member(node, folder, group, name, assignor):
         if process.poll() is None:
             process.send_signal(signal.SIGINT)
         try:
-            process.wait(20)
+            process.wait(WAIT_SECONDS)
         except subprocess.TimeoutExpired:
             process.kill()
             process.wait()
@@ -180,7 +180,7 @@ def test_commits_before_it_prints_when_told_to(node, events):
     process = subprocess.Popen([CAIRN, "--bootstrap", node.bootstrap, "consume", *member, "-f", FORMAT],
                                stdout=subprocess.PIPE, text=True)
     try:
-        wait_for_records(lambda: any(p["committed"] for p in group_partitions(node, "before")), 30, "a commit")
+        wait_for_records(lambda: any(p["committed"] for p in group_partitions(node, "before")), "a commit")
     finally:
         process.kill()
         printed = process.communicate()[0]
@@ -193,15 +193,15 @@ def test_commits_before_it_prints_when_told_to(node, events):
 def test_members_share_and_hand_over(node, folder, events, assignor):
     group = f"shared-{assignor}"
     with member(node, folder, group, "one", assignor) as one:
-        wait_until(lambda: shared_by(node, group, 1), 30, "all partitions with the first member")
+        wait_until(lambda: shared_by(node, group, 1), "all partitions with the first member")
         with member(node, folder, group, "two", assignor):
-            wait_until(lambda: shared_by(node, group, 2), 30, "two members with two partitions each")
+            wait_until(lambda: shared_by(node, group, 2), "two members with two partitions each")
             one.send_signal(signal.SIGINT)
-            assert one.wait(20) == 0, one.stderr.read()
-            wait_until(lambda: shared_by(node, group, 1), 30, "all partitions with the second member")
+            assert one.wait(WAIT_SECONDS) == 0, one.stderr.read()
+            wait_until(lambda: shared_by(node, group, 1), "all partitions with the second member")
             read = lambda: set((folder / f"{group}-one").read_text().splitlines() +  # noqa: E731
                                (folder / f"{group}-two").read_text().splitlines())
-            wait_for_records(lambda: read() >= set(LINES), 30, "reading everything")
+            wait_for_records(lambda: read() >= set(LINES), "reading everything")
             assert read() == set(LINES), "something was invented"
 
 
@@ -224,14 +224,14 @@ def test_ours_and_kafkas_consumer_share_a_group(node, folder, events):
         with contextlib.ExitStack() as stack:
             if first == "ours":
                 stack.enter_context(member(node, folder, group, "ours", "range"))
-                wait_until(lambda: shared_by(node, group, 1), 120, "the first member's share")
+                wait_until(lambda: shared_by(node, group, 1), "the first member's share")
             process = subprocess.Popen(theirs, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             stack.callback(process.wait)
             stack.callback(process.terminate)
             if first == "theirs":
-                wait_until(lambda: shared_by(node, group, 1), 120, "the first member's share")
+                wait_until(lambda: shared_by(node, group, 1), "the first member's share")
                 stack.enter_context(member(node, folder, group, "ours", "range"))
-            wait_until(lambda: shared_by(node, group, 2), 120, f"a shared group that {first} began")
+            wait_until(lambda: shared_by(node, group, 2), f"a shared group that {first} began")
 
 
 @pytest.mark.with_clients
@@ -294,10 +294,10 @@ def run_processors(node, folder, life, come_so_far, last_signal):
                                                group, *chosen], stdout=out))
             stack.callback(processes[-1].wait)
             stack.callback(processes[-1].kill)
-        wait_for_records(lambda: all(come_so_far(group_partitions(node, group)) for group in GUARANTEES), 60, "their commits")
+        wait_for_records(lambda: all(come_so_far(group_partitions(node, group)) for group in GUARANTEES), "their commits")
         for process in processes:
             process.send_signal(last_signal)
-        return [process.wait(30) for process in processes]
+        return [process.wait(WAIT_SECONDS) for process in processes]
 
 
 def test_a_killed_processor_keeps_its_guarantee(broker, folder):
@@ -329,9 +329,9 @@ def test_an_asio_program_produces_and_is_cancelled(broker):
     assert ticks() == [f"tick {i}" for i in range(5)]
     with subprocess.Popen([*command, "1000000"], stdout=subprocess.PIPE, text=True) as process:
         try:
-            wait_for_records(lambda: len(ticks()) > 5, 30, "its first records")
+            wait_for_records(lambda: len(ticks()) > 5, "its first records")
             process.send_signal(signal.SIGINT)
-            output, _ = process.communicate(timeout=30)
+            output, _ = process.communicate(timeout=WAIT_SECONDS)
         finally:
             process.kill()
     assert process.returncode == 0, output
@@ -353,9 +353,9 @@ def test_a_killed_copier_copies_exactly_once(broker):
         with subprocess.Popen(command, stderr=subprocess.DEVNULL) as process:
             try:
                 wait_for_records(lambda: (parts := group_partitions(broker, "copiers")) and come_so_far(
-                    p["committed"] and (come_so_far is any or p["lag"] == 0) for p in parts), 60, "its commits")
+                    p["committed"] and (come_so_far is any or p["lag"] == 0) for p in parts), "its commits")
                 process.send_signal(last_signal)
-                assert process.wait(30) == (0 if last_signal == signal.SIGINT else -last_signal)
+                assert process.wait(WAIT_SECONDS) == (0 if last_signal == signal.SIGINT else -last_signal)
             finally:
                 process.kill()
     expected = [line.upper() for line in lines("original")]

@@ -13,7 +13,7 @@ import pytest
 
 from command_line import Cli
 from node_metrics import metrics
-from waiting import TimedOut, wait_until
+from waiting import WAIT_SECONDS, TimedOut, wait_until
 from wire import API_VERSIONS, DESCRIBE_LOG_DIRS, FIND_COORDINATOR, INCREMENTAL_ALTER_CONFIGS, Client, array, in_time, record_batch, string
 
 MESSAGE_TOO_LARGE, INVALID_REPLICATION_FACTOR, INVALID_CONFIG = 10, 38, 40
@@ -88,7 +88,6 @@ def test_a_dynamic_setting_goes_before_the_file(node):
     assert shown(node, "log.retention.ms") == ("7200000", STATIC)
 
 
-@pytest.mark.asan
 def test_what_may_not_change_is_refused_and_changes_nothing(node, cli):
     for setting, word in (("num.partitions=9", "num.partitions"), ("message.max.bytes=many", "message.max.bytes"),
                           ("no.such.key=1", "no.such.key"), ("max.connections=0", "max.connections"),
@@ -107,7 +106,7 @@ def test_what_has_no_effect_is_named_when_it_is_set_and_at_start(node):
     change(node, "default", "num.io.threads=12")
     change(node, "default", "message.max.bytes=2000000")
     said = ["sasl.kerberos.kinit.cmd (broker 1)", "num.io.threads (all brokers)"]
-    wait_until(lambda: named() == said, 30, "a line for each")
+    wait_until(lambda: named() == said, "a line for each")
     node.stop(), node.start()
     assert named() == [*said, "num.io.threads (all brokers), sasl.kerberos.kinit.cmd (broker 1)"], named()
     change(node, 1, unset=["sasl.kerberos.kinit.cmd"])
@@ -133,7 +132,7 @@ def is_mostly_idle(node):
 def test_a_cleaner_without_a_pause_leaves_time_for_others(node):
     assert Client(node.bootstrap).create_topic("any") == 0 and largest(node, "any", 1) == 0
     change(node, 1, "log.cleaner.backoff.ms=0")
-    wait_until(lambda: is_mostly_idle(node), 30, "an idle second")
+    wait_until(lambda: is_mostly_idle(node), "an idle second")
     change(node, 1, unset=["log.cleaner.backoff.ms"])
 
 
@@ -162,7 +161,7 @@ def test_the_level_of_the_log_changes_at_once(node):
     assert " debug " not in node.log.read_text()
     set_level("DEBUG")
     Client(node.bootstrap).call(FIND_COORDINATOR, 0, string("any"))  # coordinators begin, and say so
-    wait_until(lambda: " debug " in node.log.read_text(), 30, "a line of level debug")
+    wait_until(lambda: " debug " in node.log.read_text(), "a line of level debug")
     set_level("INFO")
 
 
@@ -177,7 +176,7 @@ def answers(client, seconds):
 
 def await_answers(*clients):
     for client in clients:
-        client.socket.settimeout(30)
+        client.socket.settimeout(WAIT_SECONDS)
         with in_time("an answer on a connection within the limit"):
             assert client.receive()[1].number("h") == 0
 
@@ -207,12 +206,10 @@ def connections_are_limited(node, who, key):
         client.close()
 
 
-@pytest.mark.asan
 def test_connections_of_a_broker_are_limited(node):
     connections_are_limited(node, 1, "max.connections")
 
 
-@pytest.mark.asan
 def test_connections_of_a_listener_are_limited(node):
     connections_are_limited(node, 1, "listener.name.plaintext.max.connections")
 
@@ -234,7 +231,7 @@ def the_rate_of_new_connections_is_limited(node, who, key):
 
     await_unlimited()
     change(node, who, f"{key}=20")
-    wait_until(lambda: shown(node, key)[0] == "20", 30, "the change")
+    wait_until(lambda: shown(node, key)[0] == "20", "the change")
     for when in restarts(node):  # 60 at once are what the three windows of a second let pass
         took = seconds_of_connections(node, 80, at_most=15)
         assert took > 0.95, f"{when}: eighty connections at 20 a second took {took:.2f} s"
@@ -280,17 +277,16 @@ def test_a_cordoned_broker_gets_no_new_partitions(cluster):
                 return {leader for leader, _ in client.partitions(topic).values()}
 
         change(node, id_, f"cordoned.log.dirs={directory}")
-        wait_until(lambda: cordoned(node) == [directory], 30, f"the cordoning of the directory of broker {id_}")
-        wait_until(lambda: everywhere() == INVALID_REPLICATION_FACTOR, 30, "the controller to hear of it")
+        wait_until(lambda: cordoned(node) == [directory], f"the cordoning of the directory of broker {id_}")
+        wait_until(lambda: everywhere() == INVALID_REPLICATION_FACTOR, "the controller to hear of it")
         topic = next(names)
         assert client.create_topic(topic, partitions=12) == 0
-        wait_until(lambda: leaders(topic) == {1, 2, 3} - {id_}, 30, f"a topic that is not on broker {id_}")
+        wait_until(lambda: leaders(topic) == {1, 2, 3} - {id_}, f"a topic that is not on broker {id_}")
         change(node, id_, unset=["cordoned.log.dirs"])
-        wait_until(lambda: everywhere() == 0, 30, "the controller to hear that it is over")
+        wait_until(lambda: everywhere() == 0, "the controller to hear that it is over")
 
 
 @pytest.mark.cluster(size=3, broker_session_timeout_ms=90_000)
-@pytest.mark.asan
 def test_the_number_of_fetchers_changes_at_once(cluster):
     """The long session timeout keeps a stall of a few seconds from fencing a broker and moving its leaderships."""
     client, node = Client(cluster.nodes[0].bootstrap), cluster.nodes[0]
@@ -306,11 +302,11 @@ def test_the_number_of_fetchers_changes_at_once(cluster):
         return all(Client(cluster.nodes[leader - 1].bootstrap).produce("fetched", partition, record_batch([b"x"]))[0] == 0
                    for partition, leader in leaders.items())
 
-    wait_until(lambda: fetchers() == {"0"}, 30, "one fetcher")
+    wait_until(lambda: fetchers() == {"0"}, "one fetcher")
     for count in (4, 2, 1):
         change(node, "default", f"num.replica.fetchers={count}")
-        wait_until(lambda: fetchers() == {str(number) for number in range(count)}, 30, f"{count} fetchers")
+        wait_until(lambda: fetchers() == {str(number) for number in range(count)}, f"{count} fetchers")
         assert is_replicated(), count
     change(node, "default", "num.replica.fetchers=4")
     node.stop(), node.start()
-    wait_until(lambda: fetchers() == {"0", "1", "2", "3"}, 30, "four fetchers after a restart")
+    wait_until(lambda: fetchers() == {"0", "1", "2", "3"}, "four fetchers after a restart")

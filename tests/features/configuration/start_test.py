@@ -14,13 +14,14 @@ import pytest
 from cairn_process import CAIRN, CAIRND, free_port
 from namespaces import in_namespaces
 from needs import skip
+from waiting import WAIT_SECONDS
 from wire import Client, record_batch
 
 
 def refused(*arguments, environment=None):
     """cairnd must end soon, with an error, and say why in one line and no other, which is returned."""
     done = subprocess.run([CAIRND, "--override", "cairn.http.listener=", *map(str, arguments)], capture_output=True,
-                          text=True, timeout=20, env={**os.environ, **(environment or {})})
+                          text=True, timeout=WAIT_SECONDS, env={**os.environ, **(environment or {})})
     assert done.returncode == 1, f"ended with {done.returncode}: {done.stderr}"
     assert done.stdout == "", done.stdout
     lines = done.stderr.splitlines()
@@ -38,13 +39,14 @@ def test_it_says_where_it_serves_and_ends_with_0(folder):
     line = process.stdout.readline()
     assert re.fullmatch(r"ready node\.id=1 listeners=PLAINTEXT://127\.0\.0\.1:[1-9]\d*\n", line), line
     process.terminate()
-    assert process.wait(20) == 0 and process.stdout.read() == ""
+    assert process.wait(WAIT_SECONDS) == 0 and process.stdout.read() == ""
 
 
 def test_a_limit_of_processes_is_named_with_its_remedy(folder):
     # The limit does not bind the real user root, or a process with one of these capabilities.
     ordinary = ["setpriv", "--ruid=65534", "--bounding-set=-sys_admin,-sys_resource"] if os.getuid() == 0 else []
-    done = subprocess.run([*ordinary, "prlimit", "--nproc=1", CAIRND, *free(folder / "n")], capture_output=True, text=True, timeout=20)
+    done = subprocess.run([*ordinary, "prlimit", "--nproc=1", CAIRND, *free(folder / "n")], capture_output=True, text=True,
+                          timeout=WAIT_SECONDS)
     assert done.returncode == 1 and "cannot start a thread" in done.stderr and "ulimit -u" in done.stderr, done.stderr
 
 
@@ -58,7 +60,7 @@ def test_a_closed_terminal_ends_it_in_order_unless_it_runs_under_nohup(folder):
         process.send_signal(signal.SIGHUP)
         if stops != signal.SIGHUP:
             process.send_signal(stops)
-        _, said = process.communicate(timeout=20)
+        _, said = process.communicate(timeout=WAIT_SECONDS)
         assert process.returncode == 0 and f"stopping: signal {stops:d}" in said, (process.returncode, said)
 
 
@@ -72,14 +74,12 @@ def test_what_was_stored_is_there_after_a_restart(node):
     node.stop()
 
 
-@pytest.mark.asan
 def test_a_directory_in_use_is_refused(node):
     line = refused(*free(node.directory / "data"))
     assert str(node.directory / "data") in line, line
     node.stop()
 
 
-@pytest.mark.asan
 def test_a_taken_port_is_refused(folder):
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
@@ -99,7 +99,6 @@ def test_a_bad_value_names_key_value_and_what_was_expected(folder):
     assert "num.partitions" in line and "many" in line, line
 
 
-@pytest.mark.asan
 def test_a_bad_listener_is_one_line(folder):
     assert "NAME://host:port" in refused("--override", "listeners=127.0.0.1:9092", "--override", f"log.dirs={folder / 'n'}")
 
@@ -180,7 +179,6 @@ def test_kafkas_own_file_works_as_it_is(node):
         node.stop()
 
 
-@pytest.mark.asan
 def test_without_its_metadata_it_begins_no_new_cluster(node):
     assert Client(node.bootstrap).create_topic("kept") == 0
     assert Client(node.bootstrap).produce("kept", 0, record_batch([b"value"]))[0] == 0
@@ -210,7 +208,7 @@ def test_a_directory_whose_visible_files_were_removed_begins_anew(node):
 def test_variables_of_apaches_image_do_no_harm():
     foreign = ("HEAP_OPTS", "OPTS", "JMX_OPTS", "JMX_PORT", "JMX_HOSTNAME", "JVM_PERFORMANCE_OPTS", "GC_LOG_OPTS",
                "LOG4J_OPTS", "LOG4J_LOGGERS", "LOG4J_ROOT_LOGLEVEL", "TOOLS_LOG4J_LOGLEVEL", "VERSION", "HOME")
-    done = subprocess.run([CAIRND, "--print-config"], capture_output=True, text=True, timeout=20,
+    done = subprocess.run([CAIRND, "--print-config"], capture_output=True, text=True, timeout=WAIT_SECONDS,
                           env={**os.environ, **{f"KAFKA_{name}": "-Xmx1G" for name in foreign}, "CLUSTER_ID": "?"})
     assert done.returncode == 0 and "-Xmx1G" not in done.stdout, done.stderr
 
@@ -221,7 +219,7 @@ def test_services_around_do_no_harm():
              "KAFKA_HEADLESS_SERVICE_PORT_CLIENT": "9092", "KAFKA_HEADLESS_PORT": "tcp://10.0.0.2:9092",
              "KAFKA_UI_PORT_8080_TCP_ADDR": "10.0.0.3", "KAFKA_UI_SERVICE_PORT": "8080",
              "KAFKA_BOOTSTRAP_SERVERS": "10.0.0.4:9092", "KAFKA_TOPIC": "10.0.0.5"}
-    done = subprocess.run([CAIRND, "--print-config"], capture_output=True, text=True, timeout=20, env={**os.environ, **links})
+    done = subprocess.run([CAIRND, "--print-config"], capture_output=True, text=True, timeout=WAIT_SECONDS, env={**os.environ, **links})
     assert done.returncode == 0 and "10.0.0." not in done.stdout, done.stderr
 
 
@@ -252,19 +250,18 @@ def test_yaml_properties_and_environment_work_alike(folder):
     for arguments, environment in ((["--config", folder / "one.yaml"], {}), (["--config", folder / "one.properties"], {}),
                                    ([], {"KAFKA_NUM_PARTITIONS": "5"})):
         done = subprocess.run([CAIRND, *map(str, arguments), "--print-config"], capture_output=True, text=True,
-                              timeout=20, env={**os.environ, **environment})
+                              timeout=WAIT_SECONDS, env={**os.environ, **environment})
         assert done.returncode == 0 and re.search(r"num\.partitions\W+5\b", done.stdout), done.stdout[:2000] + done.stderr
 
 
 def configured(*arguments, **variables):
     """What cairnd makes of arguments and variables: {key: value}."""
-    done = subprocess.run([CAIRND, "--print-config", *map(str, arguments)], capture_output=True, text=True, timeout=20,
+    done = subprocess.run([CAIRND, "--print-config", *map(str, arguments)], capture_output=True, text=True, timeout=WAIT_SECONDS,
                           env={**os.environ, **variables})
     assert done.returncode == 0, done.stderr
     return dict(re.findall(r"^(\S+) = (.*?)  # ", done.stdout, re.M))
 
 
-@pytest.mark.asan
 def test_a_file_is_read_as_its_editor_saved_it(folder):
     for name, text in (("saved.yaml", "# a node\nnum.partitions: 5\nbroker.rack: zürich\n"),
                        ("saved.properties", "# a node\nnum.partitions=5\nbroker.rack=zürich\n")):
@@ -321,7 +318,7 @@ def test_a_listener_for_clients_is_enough_for_one_node(folder):
         assert client.produce("kept", 0, record_batch([b"value"])) == (0, offset)
         client.close()
         process.terminate()
-        assert process.wait(20) == 0
+        assert process.wait(WAIT_SECONDS) == 0
 
 
 @pytest.mark.cluster(start=False)
@@ -333,7 +330,7 @@ def test_health_waits_for_a_node_that_starts_later(node):
                                  text=True)
         nobody.accept()[0].close()  # it has asked once, in vain
     node.start()
-    said, _ = asked.communicate(timeout=90)
+    said, _ = asked.communicate(timeout=WAIT_SECONDS)
     assert asked.returncode == 0 and said.startswith("healthy"), (asked.returncode, said)
     node.stop()
 

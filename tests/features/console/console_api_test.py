@@ -18,7 +18,7 @@ from module_cluster import module_cluster
 from protection import ADMIN, PASSWORD, add_authorizer
 from share_streams_wire import NewerGroup
 from transaction_wire import coordinator_of
-from waiting import eventually, wait_for_records, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_for_records, wait_until
 from wire import record_batch, varint
 
 pytestmark = pytest.mark.seconds(35)
@@ -40,29 +40,29 @@ class Site:
         self.console = self.consoles[0]
 
     def create(self, topic, partitions=1, replicas=3, **configs):
-        with contextlib.closing(wire.Client(self.nodes[0].bootstrap, 30)) as client:
-            wait_until(lambda: client.create_topic(topic, partitions, replicas, **configs) == 0, 30, f"the creation of {topic}")
+        with contextlib.closing(wire.Client(self.nodes[0].bootstrap)) as client:
+            wait_until(lambda: client.create_topic(topic, partitions, replicas, **configs) == 0, f"the creation of {topic}")
         self.await_topic(topic)
 
     def await_topic(self, topic):
         """Until every broker knows the topic and its leaders serve it."""
         for node in self.nodes:
-            with contextlib.closing(wire.Client(node.bootstrap, 30)) as client:
+            with contextlib.closing(wire.Client(node.bootstrap)) as client:
                 for index, (leader, _) in eventually(lambda: client.partitions(topic)).items():
                     if self.nodes[leader - 1] is node:
-                        wait_until(lambda: client.latest_offset(topic, index) is not None, 30, f"the leader of {topic}-{index}")
+                        wait_until(lambda: client.latest_offset(topic, index) is not None, f"the leader of {topic}-{index}")
 
     def leaders(self, topic):
-        with contextlib.closing(wire.Client(self.nodes[0].bootstrap, 30)) as client:
+        with contextlib.closing(wire.Client(self.nodes[0].bootstrap)) as client:
             return [leader for _, (leader, _) in sorted(client.partitions(topic).items())]
 
     def write(self, topic, partition, batch):
         def attempt():
-            with contextlib.closing(wire.Client(self.nodes[self.leaders(topic)[partition] - 1].bootstrap, 30)) as client:
+            with contextlib.closing(wire.Client(self.nodes[self.leaders(topic)[partition] - 1].bootstrap)) as client:
                 code, _ = client.produce(topic, partition, batch)
             assert code == 0 or code in NOT_WRITTEN, code
             return code == 0
-        wait_for_records(attempt, 30, f"a write to {topic}-{partition}")
+        wait_for_records(attempt, f"a write to {topic}-{partition}")
 
     def fill(self, topic, *counts):
         """A new topic with this many records in each partition, all an hour old."""
@@ -71,8 +71,8 @@ class Site:
             self.write(topic, partition, record_batch([b"record"] * count, now_ms() - AN_HOUR_MS))
 
     def coordinator(self, name, kind=0):
-        with contextlib.closing(wire.Client(self.nodes[0].bootstrap, 30)) as client:
-            found = wait_until(lambda: (one := coordinator_of(client, name, kind))[0] == 0 and one, 30, f"a coordinator of {name}")
+        with contextlib.closing(wire.Client(self.nodes[0].bootstrap)) as client:
+            found = wait_until(lambda: (one := coordinator_of(client, name, kind))[0] == 0 and one, f"a coordinator of {name}")
         return self.nodes[found[1] - 1]
 
     def member(self, group, topic, client_id="worker"):
@@ -149,7 +149,6 @@ def test_the_broker_serves_its_description_and_the_session(site):
     assert_equal(browser.get("/session")["user"], None)
 
 
-@pytest.mark.asan
 def test_invalid_arguments_are_rejected_by_name(site):
     console = site.console
     site.create("arguments")
@@ -313,7 +312,6 @@ def test_records_are_browsed_from_an_offset_or_a_time(site):
     assert_equal(numbers(site.consoles[1].get("/records", topic="browsed", cursor=tail["cursor"], wait=True)), [12])
 
 
-@pytest.mark.asan
 def test_the_newest_records_come_first_although_batches_are_large(site):
     site.cairn("topic", "create", "bulky", *["--assign", "1,2,3"] * 6)
     site.await_topic("bulky")
@@ -330,7 +328,6 @@ def test_the_newest_records_come_first_although_batches_are_large(site):
         assert_equal(sorted(ages) if any(column(pages, "problems")) else ages, expected)
 
 
-@pytest.mark.asan
 def test_records_are_searched_in_keys_values_and_headers(site):
     site.create("searched")
     for record in ((b"needle", b"0"), (None, b"\xff\0a needle"), (b"2", None, (b"needle", None)), (b"3", b"3", (b"trace", b"needle")),
@@ -348,7 +345,6 @@ def test_records_are_searched_in_keys_values_and_headers(site):
     assert_equal(records_of(site.console, "searched")[1:3], [(None, b"\xff\0a needle", []), (b"2", None, [("needle", None)])])
 
 
-@pytest.mark.asan
 def test_a_large_record_is_truncated_but_searched_and_downloaded_whole(site):
     site.create("large")
     value = bytes(range(256)) * 200 + b"the end"
@@ -365,11 +361,11 @@ def test_a_large_record_is_truncated_but_searched_and_downloaded_whole(site):
 def test_records_of_transactions_are_marked(site):
     site.create("marked")
     producer = confluent_kafka.Producer({"bootstrap.servers": site.nodes[0].bootstrap, "transactional.id": "marking"})
-    producer.init_transactions(60)
+    producer.init_transactions(WAIT_SECONDS)
     for name, end in (("committed", producer.commit_transaction), ("aborted", producer.abort_transaction), ("open", producer.flush)):
         producer.begin_transaction()
         producer.produce("marked", name)
-        assert producer.flush(60) == 0
+        assert producer.flush(WAIT_SECONDS) == 0
         end(60)
     site.write("marked", 0, record_batch([b"plain"]))
 
@@ -379,7 +375,7 @@ def test_records_of_transactions_are_marked(site):
     expected = [(name.encode(), name) for name in ("committed", "aborted", "open")] + [(b"plain", None)]
     await_equal(lambda: marks(from_="oldest"), expected)
     assert_equal(marks(direction="backward", limit=1), expected[::-1])
-    producer.abort_transaction(60)
+    producer.abort_transaction(WAIT_SECONDS)
     await_equal(lambda: marks(from_="oldest")[2], (b"open", "aborted"))
 
 
@@ -632,7 +628,6 @@ def test_a_record_is_produced(site):
         assert_equal(site.console.rejection("POST", "/record/produce", arguments | {"value": "v"}).status, 404)
 
 
-@pytest.mark.asan
 def test_text_that_no_command_can_express_is_rejected(site):
     site.create("inexpressible")
     for record in ({"value": "a\0b"}, {"key": "a\0b", "value": "v"}, {"value": "v", "headers": [{"name": "a=b", "value": "c"}]}):

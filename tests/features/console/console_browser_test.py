@@ -22,7 +22,7 @@ from module_cluster import module_cluster
 from protection import ADMIN, PASSWORD, jaas
 from share_streams_wire import NewerGroup
 from transaction_wire import coordinator_of
-from waiting import eventually, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_until
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
 
@@ -285,7 +285,7 @@ def reverse_proxy(upstream_port):
             if not self.path.startswith(f"{PREFIX}/"):
                 self.send_error(404)
                 return
-            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", upstream_port, timeout=20)) as upstream:
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", upstream_port, timeout=WAIT_SECONDS)) as upstream:
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 upstream.request(self.command, self.path.removeprefix(PREFIX), body or None, dict(self.headers))
                 response = upstream.getresponse()
@@ -425,7 +425,7 @@ def workload(console):
 def leave_transaction_open(cluster, name, topic):
     """Node 1 leads the topic."""
     leader = Producer(cluster.nodes[0].bootstrap)
-    _, id_ = wait_until(lambda: (found := coordinator_of(leader.client, name, 1))[0] == 0 and found, 30, "a coordinator")
+    _, id_ = wait_until(lambda: (found := coordinator_of(leader.client, name, 1))[0] == 0 and found, "a coordinator")
     coordinator = Producer(cluster.nodes[id_ - 1].bootstrap)
     owner = coordinator.own(name, 900_000)
     eventually(lambda: coordinator.add(name, owner, topic, 0))

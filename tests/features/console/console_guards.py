@@ -7,7 +7,7 @@ import wire
 from command_line import Cli
 from console_client import OPERATIONS, Console
 from findings import AN_HOUR_MS, Member, NamedClient, now_ms
-from waiting import eventually, wait_for_records, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_for_records, wait_until
 from wire import record_batch
 
 SMALL = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1, "transaction.state.log.replication.factor": 1,
@@ -39,9 +39,9 @@ def prepare(node):
 
 def create(node, topic, *batches):
     client = NamedClient(node.bootstrap, "private-client")
-    wait_until(lambda: client.create_topic(topic) == 0, 30, f"the creation of {topic}")
+    wait_until(lambda: client.create_topic(topic) == 0, f"the creation of {topic}")
     for batch in batches:
-        wait_for_records(lambda: client.produce(topic, 0, batch)[0] == 0, 30, f"a write to {topic}")
+        wait_for_records(lambda: client.produce(topic, 0, batch)[0] == 0, f"a write to {topic}")
     return client
 
 
@@ -68,7 +68,7 @@ def await_items(console, path, **arguments):
 
 
 def connect(node):
-    return socket.create_connection(("127.0.0.1", node.http_port), 60)
+    return socket.create_connection(("127.0.0.1", node.http_port), WAIT_SECONDS)
 
 
 def exchange(node, data):

@@ -33,7 +33,7 @@ from left_open import Producer
 from module_cluster import module_cluster
 from namespaces import in_namespaces
 from protection import ADMIN, MODULES, PASSWORD, add_authorizer, issue, secure_everywhere
-from waiting import eventually, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_until
 from wire import record_batch
 
 pytestmark = pytest.mark.seconds(15)
@@ -72,7 +72,6 @@ def audited(node, event, **fields):
 
 # ---- a secured node ----
 
-@pytest.mark.asan
 def test_every_route_requires_a_login(node):
     assert WITHOUT_LOGIN == {"/openapi.json", "/session", "/login", "/logout"}
     for method, path in OPERATIONS:
@@ -174,7 +173,6 @@ def test_a_user_with_acls_for_certain_hosts_is_rejected(node):
         assert rejection.status == 403 and "hosts" in rejection.message, (path, rejection)
 
 
-@pytest.mark.asan
 def test_sessions_are_random_and_end_on_the_server(node):
     first, second = browser_of(node, "alice"), browser_of(node, "alice")
     name, token = first.cookie.split("=")
@@ -188,7 +186,6 @@ def test_sessions_are_random_and_end_on_the_server(node):
     assert first.rejection("GET", "/topics").status == 401 and second.get("/topics")
 
 
-@pytest.mark.asan
 def test_a_session_ends_when_its_user_is_removed(node):
     eve = browser_of(node, "eve")
     eve.get("/topics")
@@ -227,7 +224,6 @@ def test_forwarded_headers_are_ignored_CVE_2023_51982(node):
     assert "127.0.0.77" not in node.log.read_text(errors="replace")
 
 
-@pytest.mark.asan
 def test_nothing_that_a_request_names_is_dialed_or_opened_CVE_2024_32030_CVE_2025_49127(node):
     file = node.directory / "named"
     file.write_bytes(b"the content of a file")
@@ -248,7 +244,6 @@ def test_nothing_that_a_request_names_is_dialed_or_opened_CVE_2024_32030_CVE_202
         assert node.admin.request("GET", target).status == 404, target
 
 
-@pytest.mark.asan
 def test_credentials_are_not_logged_or_shown_CVE_2025_50200(node):
     alice = browser_of(node, "alice")
     sent = {"Authorization": "Basic c2VudC1pbi1hLWhlYWRlcg=="}
@@ -300,7 +295,6 @@ def assert_requires_tls(port, trust):
     return browser
 
 
-@pytest.mark.asan
 def test_the_console_uses_the_certificate_of_its_listener():
     with new_node(cairn_console_tls_enable="true", cairn_console_changes_enable="true") as node:
         trust = add_tls(node)
@@ -311,7 +305,7 @@ def test_the_console_uses_the_certificate_of_its_listener():
         browser.post("/topic/create", name="encrypted")
         eventually(lambda: browser.post("/record/produce", topic="encrypted", value="v"))
         assert [content(one["value"]) for one in browser.items("/records", topic="encrypted")] == [b"v"]
-        node.stop(60)
+        node.stop()
 
 
 def assert_reveals_nothing(console):
@@ -382,7 +376,7 @@ def test_invalid_settings_stop_the_node():
                                     "super.users": "User:ANONYMOUS"}, "PLAIN or SCRAM")):
             with new_node(**others | {f"cairn.console.{key}": value}) as node:
                 node.spawn()
-                wait_until(lambda: select.select([node.process.stdout], [], [], 0)[0], 60, f"the exit for {key}={value}")
+                wait_until(lambda: select.select([node.process.stdout], [], [], 0)[0], f"the exit for {key}={value}")
                 assert not node.process.stdout.readline(), (key, value)
-                assert node.process.wait(60) > 0, (key, value)
+                assert node.process.wait(WAIT_SECONDS) > 0, (key, value)
                 assert any(f"cairn.console.{key}" in line and reason in line for line in node.log.read_text().splitlines()), (key, value)

@@ -12,6 +12,7 @@ from findings import ALONE
 from module_cluster import module_cluster
 from protection import ADMIN, PASSWORD, add_authorizer
 from schema_registry import schema_registry
+from waiting import WAIT_SECONDS
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(50)]
 
@@ -78,11 +79,11 @@ def test_records_are_shown_in_a_chosen_format_and_downloaded_whole(console):
     console.cairn("topic", "create", "mixed")
     with Applications(console.cluster.bootstrap) as apps:
         producer = apps.producer("mixer", transactional_id="mixer")
-        producer.init_transactions(60)
+        producer.init_transactions(WAIT_SECONDS)
         for value, end in (("x" * 100_000, producer.commit_transaction), ("\x1b[31mred", producer.abort_transaction)):
             producer.begin_transaction()
             producer.produce("mixed", value, key=struct.pack(">q", -2**62 - 1))
-            assert producer.flush(60) == 0
+            assert producer.flush(WAIT_SECONDS) == 0
             end(60)
     log_in(console)
     console.visit("topics")

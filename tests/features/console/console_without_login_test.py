@@ -33,7 +33,6 @@ from module_cluster import module_cluster
 from waiting import eventually, wait_until
 from wire import record_batch
 
-pytestmark = pytest.mark.asan
 
 
 @pytest.fixture(scope="module")
@@ -190,9 +189,9 @@ def test_clients_that_do_not_read_do_not_starve_health_probes(node):
             with contextlib.suppress(ConnectionError, BlockingIOError):
                 connection.send(requests, socket.MSG_DONTWAIT)
         history = []
-        wait_until(lambda: history.append(queues()) or history[-10:] == history[-1:] * 10, 30, "a stall of all connections")
+        wait_until(lambda: history.append(queues()) or history[-10:] == history[-1:] * 10, "a stall of all connections")
         assert_healthy(node)
-        eventually(lambda: node.console.get("/session"), 20)
+        eventually(lambda: node.console.get("/session"))
 
 
 def test_long_requests_do_not_starve_health_probes(node):

@@ -8,7 +8,7 @@ import pytest
 from backup_steps import KEYS, await_backup, bucket_url, check_orders, store_image, write_orders
 
 from cairn_process import run
-from compose_project import TIMEOUT_SECONDS, Composition, inspect
+from compose_project import Composition, inspect
 from container_image import built_image
 from waiting import wait_until
 
@@ -35,7 +35,7 @@ def cairn_in(composition, service):
 
 
 def await_cluster(cairn):
-    wait_until(lambda: "brokers 3" in cairn("cluster", "health", check=False) or time.sleep(1), TIMEOUT_SECONDS, "a cluster")
+    wait_until(lambda: "brokers 3" in cairn("cluster", "health", check=False) or time.sleep(1), "a cluster")
 
 
 def lose_the_cluster(composition):

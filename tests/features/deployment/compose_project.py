@@ -7,10 +7,9 @@ import sys
 import time
 
 from cairn_process import ROOT, free_port, run
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 FOLDER = pathlib.Path(__file__).resolve().parent / "compositions"
-TIMEOUT_SECONDS = 90
 OWN = [ROOT / "docker/compose.yaml", ROOT / "docker/secure.yaml"]
 PASSWORD = "not-a-secret"
 
@@ -27,7 +26,7 @@ class Composition:
         self.command = [*compose, *(word for file in files for word in ("--file", file)), "--project-name", project]
 
     def __call__(self, *arguments, check=True):
-        return run(*self.command, *arguments, seconds=TIMEOUT_SECONDS + 60, env=self.environment, check=check)
+        return run(*self.command, *arguments, seconds=WAIT_SECONDS + 60, env=self.environment, check=check)
 
     def __enter__(self):
         return self
@@ -51,7 +50,7 @@ class Composition:
         """Starts the services, and waits until `app` has exited."""
         self("up", "--detach", "--no-build")
         app = self.container("app")
-        ended = wait_until(lambda: (state := inspect(app)["State"])["Status"] == "exited" and state or time.sleep(0.2), TIMEOUT_SECONDS,
+        ended = wait_until(lambda: (state := inspect(app)["State"])["Status"] == "exited" and state or time.sleep(0.2),
                            "the exit of app")
         assert ended["ExitCode"] == 0, "app failed"
 

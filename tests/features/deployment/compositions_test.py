@@ -10,7 +10,7 @@ import subprocess
 import pytest
 
 from cairn_process import CAIRN, run
-from compose_project import PASSWORD, TIMEOUT_SECONDS, Composition, inspect
+from compose_project import PASSWORD, Composition, inspect
 from console_client import Console
 from container_image import built_image
 from waiting import eventually, wait_until
@@ -86,7 +86,7 @@ def test_bitnami_sasl(composition):
         settings = f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config={login.format(password)}\n"
         subprocess.run(["docker", "exec", "-i", kafka, "tee", "/tmp/client.properties"], input=settings, text=True,
                        stdout=subprocess.DEVNULL, check=True)
-        wait_until(lambda outcome=outcome: subprocess.run(words, capture_output=True).returncode == outcome, TIMEOUT_SECONDS,
+        wait_until(lambda outcome=outcome: subprocess.run(words, capture_output=True).returncode == outcome,
                    "a login" if outcome == 0 else "a rejection")
 
 
@@ -94,7 +94,7 @@ def test_own_plain(composition):
     """The console is published on the host, shows all nodes, and changes nothing."""
     composition("up", "--detach", "--no-build")
     wait_until(lambda: "created" in composition.inside("broker-2", "sh", "-c", "cairn topic create t || true"),
-               TIMEOUT_SECONDS, "a cluster")
+               "a cluster")
     console = Console(int(composition.environment["CAIRN_HTTP_PORT_2"]))
     assert_shows_three_brokers(console)
     assert console.rejection("POST", "/topic/delete", {"name": "t"}).code == "CHANGES_DISABLED"
@@ -110,7 +110,7 @@ def test_own_secure(composition, folder):
     """Three nodes authenticate to each other. A client on the host uses the files that docker/secure.yaml says to copy."""
     composition("up", "--detach", "--no-build")
     wait_until(lambda: "created" in composition.inside("broker-2", "sh", "-c", "cairn topic create t --partitions 6 || true"),
-               TIMEOUT_SECONDS, "a cluster")
+               "a cluster")
     run("docker", "cp", f"{composition.container('broker-1')}:/etc/cairn/certificates/cairn-client", folder)
     at = f"127.0.0.1:{composition.environment['CAIRN_PORT_3']}"
     client = [CAIRN, "--bootstrap", at, "--command-config", folder / "cairn-client/client.properties"]
@@ -129,7 +129,7 @@ def test_zookeeper(composition):
     composition.expects_failure = True
     composition("up", "--detach", "--no-build")
     kafka = composition.container("kafka")
-    wait_until(lambda: inspect(kafka)["State"]["Status"] == "exited", TIMEOUT_SECONDS, "the exit of the node")
+    wait_until(lambda: inspect(kafka)["State"]["Status"] == "exited", "the exit of the node")
     assert inspect(kafka)["State"]["ExitCode"] != 0
     log = subprocess.run(["docker", "logs", kafka], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
     assert re.search("ZooKeeper.*remove the key", log), log

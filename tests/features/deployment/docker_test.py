@@ -22,14 +22,13 @@ import pytest
 
 from cairn_process import CAIRN, ROOT, free_port, run
 from container_image import succeeds
-from waiting import TimedOut, wait_until
+from waiting import WAIT_SECONDS, TimedOut, wait_until
 
 IMAGE = "cairn-docker-test"
 IMAGE_BYTES = 120e6  # at most; Debian, OpenSSL, Kerberos and libcurl are 95 MB of it
 STOP_SECONDS = 10  # at most: what docker gives a container before it kills it
 PROJECT = f"cairntest{os.getpid()}"
 RATE = 200  # records a second, at most
-PATIENCE = 120
 HEALTH = "/usr/local/lib/cairn/health"
 
 # The image is compiled without a cache, which takes all cores.
@@ -38,10 +37,10 @@ pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.seconds(1200)]
 
 def wait_for(condition, what):
     """Not too often: each look is a process of its own, and work for the engine."""
-    return wait_until(lambda: condition() or time.sleep(0.3), PATIENCE, what)
+    return wait_until(lambda: condition() or time.sleep(0.3), what)
 
 
-def docker(*arguments, seconds=60):
+def docker(*arguments, seconds=WAIT_SECONDS):
     return run("docker", *arguments, seconds=seconds).strip()
 
 
@@ -55,7 +54,7 @@ def check_stopped(container):
     state = state_of(container)
     assert state["ExitCode"] == 0, docker("logs", "--tail", "20", container)
     log = subprocess.run(["docker", "logs", "--timestamps", container], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                         text=True, timeout=60).stdout
+                         text=True, timeout=WAIT_SECONDS).stdout
     told = re.findall(r"^(\S{26})\S* .*stopping: signal 15", log, re.M)[-1]
     took = datetime.datetime.fromisoformat(state["FinishedAt"][:26].rstrip("Z")) - datetime.datetime.fromisoformat(told)
     if took.total_seconds() >= STOP_SECONDS:
@@ -65,7 +64,7 @@ def check_stopped(container):
 
 def stop(container):
     """As docker does it, with SIGTERM. The longer timeout lets check_stopped() tell a slow stop from a failed one."""
-    docker("stop", "-t", PATIENCE, container, seconds=2 * PATIENCE)
+    docker("stop", "-t", WAIT_SECONDS, container, seconds=2 * WAIT_SECONDS)
     return check_stopped(container)
 
 
@@ -86,7 +85,7 @@ class Composition:
             self.environment[f"CAIRN_HTTP_PORT_{number}"] = str(self.http[number - 1])
         self.command = [*compose, "--file", ROOT / "docker/compose.yaml", "--project-name", PROJECT]
 
-    def __call__(self, *arguments, seconds=180, check=True):
+    def __call__(self, *arguments, seconds=WAIT_SECONDS, check=True):
         return run(*self.command, *arguments, seconds=seconds, env=self.environment, check=check)
 
     def start(self):
@@ -139,7 +138,7 @@ class Producing:
         self.enough.set()
         self.feeder.join()
         report = self.process.stderr.read()
-        assert self.process.wait(PATIENCE) == 0, report
+        assert self.process.wait(WAIT_SECONDS) == 0, report
         return report.strip().splitlines()[-1]
 
 
@@ -192,7 +191,7 @@ def test_three_containers_become_a_cluster(composition):
     composition.wait_until_healthy()
     print(f"   three healthy {time.monotonic() - began:.1f} s after the start")
     for port in composition.http:
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}/health/ready", timeout=10) as answer:
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/health/ready", timeout=WAIT_SECONDS) as answer:
             assert answer.status == 200
     for container in composition.containers:
         assert docker("exec", container, "id", "-u") == "1000", "it runs as root"
@@ -253,7 +252,7 @@ def test_a_rolling_restart_costs_nothing(composition):
 
 def test_volumes_outlive_the_containers(composition):
     identity = json.loads(composition.cairn("cluster", "info", "--json"))["cluster_id"]
-    composition("stop", "--timeout", PATIENCE)  # all at once: before long there is no quorum that anything could be agreed with
+    composition("stop", "--timeout", WAIT_SECONDS)  # all at once: before long there is no quorum that anything could be agreed with
     print(f"   all stopped in {', '.join(f'{check_stopped(container):.1f} s' for container in composition.containers)}")
     composition("down")
     composition.start()
@@ -306,7 +305,7 @@ def test_a_volume_keeps_its_cluster_id(image):
         assert info["cluster_id"] == APACHE["CLUSTER_ID"], info
         stop(container)
         other = subprocess.run(["docker", "run", "--rm", "--env", "CLUSTER_ID=MkU3OEVBNTcwNTJENDM2Qk", *mounted, IMAGE],
-                               capture_output=True, text=True, timeout=PATIENCE)
+                               capture_output=True, text=True, timeout=WAIT_SECONDS)
         assert other.returncode not in (0, 134, 139) and APACHE["CLUSTER_ID"] in other.stderr, other
         print(f"   of another: {other.stderr.strip().splitlines()[-1]}")
     finally:

@@ -16,7 +16,6 @@ from waiting import wait_until
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(120)]
 
-PATIENCE = 60
 ONE_BROKER = {"KAFKA_BROKER_ID": "1", "CLUSTER_ID": "4L6g3nShT-eMCtK--X86sw", "KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR": "1",
               "KAFKA_LISTENERS": "PLAINTEXT://:9092,BROKER://:9093,CONTROLLER://:9094", "KAFKA_INTER_BROKER_LISTENER_NAME": "BROKER",
               "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": "BROKER:PLAINTEXT,CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
@@ -89,7 +88,7 @@ def test_the_steps_of_the_dotnet_module(image, folder, vendor, variables, prepar
         file.write_text(f"#!/bin/bash\n{preparation}export KAFKA_ADVERTISED_LISTENERS={listeners}\nexec /etc/{vendor}/docker/run\n")
         file.chmod(0o755)
         run("docker", "cp", file, f"{container}:{script}")
-        wait_until(lambda: re.search(line, logs(container)), PATIENCE, "the start line")
+        wait_until(lambda: re.search(line, logs(container)), "the start line")
         pass_record(address_of(container))
 
 
@@ -101,7 +100,7 @@ def test_the_steps_of_the_rust_module(image):
         listeners = f"PLAINTEXT://{address_of(container)},BROKER://localhost:9093"
         text = f"#!/usr/bin/env bash\nexport KAFKA_ADVERTISED_LISTENERS={listeners}\n/etc/kafka/docker/run\n"
         run("docker", "exec", container, "sh", "-c", f'printf %s "$0" >{script}', text)
-        wait_until(lambda: "Kafka Server started" in logs(container, subprocess.DEVNULL), PATIENCE, "the start line")
+        wait_until(lambda: "Kafka Server started" in logs(container, subprocess.DEVNULL), "the start line")
         pass_record(address_of(container))
 
 
@@ -110,6 +109,6 @@ def test_the_engine_checks_health_early_and_follows_the_node(image):
     with started("--read-only", image, "bash", "-c", "/etc/kafka/docker/run & echo $! >/dev/shm/node; exec sleep 600") as container:
         check = inspect(container)["Config"]["Healthcheck"]
         assert check["Interval"] <= 0.5e9 and "StartPeriod" not in check, check
-        wait_until(lambda: inspect(container)["State"]["Health"]["Status"] == "healthy", PATIENCE, "health")
+        wait_until(lambda: inspect(container)["State"]["Health"]["Status"] == "healthy", "health")
         run("docker", "exec", container, "bash", "-c", "kill $(</dev/shm/node)")
-        wait_until(lambda: inspect(container)["State"]["Health"]["Status"] == "unhealthy", PATIENCE, "the loss of health")
+        wait_until(lambda: inspect(container)["State"]["Health"]["Status"] == "unhealthy", "the loss of health")

@@ -11,7 +11,7 @@ import pytest
 from cairn_process import CAIRN, CAIRND, ROOT
 from container_image import NO_LEAKS
 from needs import skip
-from waiting import TimedOut
+from waiting import WAIT_SECONDS, TimedOut
 
 pytestmark = pytest.mark.seconds(30)
 
@@ -58,7 +58,7 @@ def container(*command, volumes=(), user=1000, **variables):
         done = subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "bash", "-c", CONTAINER, folder, str(user),
                                CAIRND.parent, ROOT, *volumes, "--", *command],
                               env={"PATH": IMAGE_PATH, "XDG_DATA_HOME": "/var/lib", **NO_LEAKS, **variables},
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=180)
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=WAIT_SECONDS)
     if done.returncode == NEVER_HEALTHY:
         raise TimedOut(f"the node did not become healthy within 60 s\n{done.stdout}")
     return done.returncode, done.stdout

@@ -15,7 +15,7 @@ from clusters import temporary_cluster
 from command_line import Cli
 from kafka_process import java
 from needs import skip
-from waiting import poll, wait_for_records, wait_until
+from waiting import WAIT_SECONDS, poll, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.seconds(20), pytest.mark.cluster(size=3, offsets_topic_num_partitions=2, transaction_state_log_num_partitions=2)]
 LINES = [f"line-{number}" for number in range(300)]
@@ -52,7 +52,7 @@ def test_the_file_of_the_checklist_forms_a_cluster(cluster, cli):
         own = {key: node.settings[key] for key in ("node.id", "controller.quorum.voters", "listeners", "log.dirs", "cairn.http.listener")}
         node.settings = yaml.safe_load(block_with("node.id")) | own | {"broker.rack": f"zone-{id_}"}
     cluster.start()
-    cli("cluster", "health", "--wait", 60)
+    cli("cluster", "health", "--wait", WAIT_SECONDS)
     assert re.search(r"min.insync.replicas\s+2", cli("config", "get", "broker", "default"))
 
 
@@ -62,8 +62,8 @@ def test_racks_are_added_to_a_running_cluster(cluster, cli):
     for node, rack in zip(cluster.nodes, "aabb", strict=True):
         node.stop()
         node.settings["broker.rack"] = rack
-        node.start(seconds=60)
-        cli("cluster", "health", "--wait", 60)
+        node.start()
+        cli("cluster", "health", "--wait", WAIT_SECONDS)
     cli("cluster", "balance", "--run")
     for partition in cli.json("topic", "describe", "t")[0]["partitions"]:
         assert {id_ <= 2 for id_ in partition["replicas"]} == {True, False}, partition
@@ -87,7 +87,7 @@ def test_a_backup_of_all_nodes_is_restored(cluster, cli):
         run("tar", "-C", node.directory / "data", "-xf", node.directory / "backup.tar")
         cli("log", "verify", node.directory / "data")
     cluster.start()
-    cli("cluster", "health", "--wait", 60)
+    cli("cluster", "health", "--wait", WAIT_SECONDS)
     assert sorted(cli("consume", "t", "--exit").split()) == sorted(LINES)
     cli("produce", "t", stdin="after\n")
     assert cli("consume", "t", "--group", "g", "--exit") == "after\n"
@@ -102,17 +102,17 @@ def test_connect_copies_a_file_through_a_failover(cluster, folder):
         config |= {"connector.class": f"org.apache.kafka.connect.file.FileStream{kind}Connector"}
         request = urllib.request.Request(f"http://127.0.0.1:{port}/connectors/{name}/config", json.dumps(config).encode(),
                                          {"Content-Type": "application/json"}, method="PUT")
-        with contextlib.suppress(OSError), urllib.request.urlopen(request, timeout=60):
+        with contextlib.suppress(OSError), urllib.request.urlopen(request, timeout=WAIT_SECONDS):
             return True
         return False
 
     def await_copy(lines):
-        wait_for_records(lambda: sink.exists() and set(sink.read_text().split()) == set(lines), 180, "the copy")
+        wait_for_records(lambda: sink.exists() and set(sink.read_text().split()) == set(lines), "the copy")
 
     source.write_text(text_of(LINES[:100]))
     with worker("org.apache.kafka.connect.cli.ConnectDistributed", settings, folder):
-        wait_until(lambda: create("in", "Source", {"file": str(source), "topic": "lines"}), 180, "the source connector")
-        wait_until(lambda: create("out", "Sink", {"file": str(sink), "topics": "lines"}), 180, "the sink connector")
+        wait_until(lambda: create("in", "Source", {"file": str(source), "topic": "lines"}), "the source connector")
+        wait_until(lambda: create("out", "Sink", {"file": str(sink), "topics": "lines"}), "the sink connector")
         await_copy(LINES[:100])
         cluster.active().kill()
         with source.open("a") as file:
@@ -129,8 +129,8 @@ def test_mirrormaker_prepares_a_standby_cluster(cluster, cli, folder):
         settings = block_with("clusters") + f"main.bootstrap.servers={cluster.bootstrap}\nstandby.bootstrap.servers={standby.bootstrap}\n"
         other = Cli(standby.bootstrap)
         with worker("org.apache.kafka.connect.mirror.MirrorMaker", settings, folder):
-            wait_for_records(lambda: other.attempt("consume", "orders", "--exit").stdout.split() == LINES, 240, "the copy")
-            assert poll(lambda: "orders" in other.attempt("group", "describe", "billing").stdout, 240), "the offsets were not copied"
+            wait_for_records(lambda: other.attempt("consume", "orders", "--exit").stdout.split() == LINES, "the copy")
+            assert poll(lambda: "orders" in other.attempt("group", "describe", "billing").stdout), "the offsets were not copied"
         cluster.kill()
         other("produce", "orders", stdin="after\n")
         *repeated, last = other("consume", "orders", "--group", "billing", "--exit").split()

@@ -10,13 +10,13 @@ import time
 import pytest
 
 from cairn_process import CACHE, free_port, run
-from compose_project import OWN, PASSWORD, TIMEOUT_SECONDS, Composition, inspect
+from compose_project import OWN, PASSWORD, Composition, inspect
 from container_image import built_image, succeeds
 from identity_provider import EXPECTED, MODULE, Provider
 from kerberos_realm import LOCALHOST_SERVICE, kerberos_login, running_realm
 from needs import skip
 from protection import MODULES, cairn_as, client_settings, issue
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 IMAGE = "cairn-secure-image-test"
 RELEASED = CACHE / "cairn-5b542d8"
@@ -44,14 +44,14 @@ def wait_until_healthy(*containers):
         assert inspect(container)["State"]["Status"] == "running", log_of(container)
         return succeeds("docker", "exec", container, "/usr/local/lib/cairn/health") or time.sleep(0.3)
     for container in containers:
-        wait_until(lambda container=container: is_healthy(container), TIMEOUT_SECONDS, "a healthy container")
+        wait_until(lambda container=container: is_healthy(container), "a healthy container")
 
 
 def attempt(container, settings, *words, stdin=""):
     """Runs `cairn` in the container, with these client properties."""
     properties = [word for key, value in settings.items() for word in ("-X", f"{key}={value}")]
     return subprocess.run(["docker", "exec", "--interactive", container, "cairn", *properties, *map(str, words)],
-                          input=stdin, capture_output=True, text=True, timeout=TIMEOUT_SECONDS, check=False)
+                          input=stdin, capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
 
 
 def call(container, settings, *words, stdin=""):
@@ -138,7 +138,7 @@ def test_a_bitnami_cluster_applies_its_variables(compose, folder):
         check_each_listener_has_its_own_users(containers[0])
         assert all(logins_of_leaver()) and "leaver" in cairn("user", "list")
         cairn("user", "remove", "leaver")
-        wait_until(lambda: not any(logins_of_leaver()), TIMEOUT_SECONDS, "the rejection of a removed user")
+        wait_until(lambda: not any(logins_of_leaver()), "the rejection of a removed user")
         composition("restart")
         wait_until_healthy(*containers)
         assert not any(logins_of_leaver()) and "leaver" not in cairn("user", "list")
@@ -218,7 +218,7 @@ def test_a_released_cluster_is_upgraded_and_gets_its_node_login(compose):
         written = []
 
         def check_it_serves(container):
-            call(container, {}, "cluster", "health", "--wait", 60)
+            call(container, {}, "cluster", "health", "--wait", WAIT_SECONDS)
             written.append(str(len(written)))
             call(container, alice, "produce", "t", stdin=written[-1] + "\n")
 
@@ -254,7 +254,7 @@ def test_a_released_bitnami_cluster_is_upgraded(compose):
             composition.environment |= {"CAIRN_IMAGE": IMAGE, "UPGRADING": upgrading}
             for service in BITNAMI_BROKERS:
                 container, = start_brokers(composition, service)
-                call(container, app, "cluster", "health", "--wait", 60)
+                call(container, app, "cluster", "health", "--wait", WAIT_SECONDS)
                 call(container, app, "produce", "t", stdin="one\n")
         assert call(container, app, "consume", "t", "--exit") == "one\n" * 6
         assert not logs_in(container, "kafka-0:9093", bitnami_login("broker", "PLAIN", "SASL_PLAINTEXT"))

@@ -10,7 +10,7 @@ from backup_steps import KEYS, SERVE_BUCKET, await_backup, bucket_url, check_ord
 
 from cairn_process import ROOT, run
 from container_image import NO_LEAKS, built_image, need_engine, succeeds
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(400)]
 UNITS = ("cairnd", "cairn-backup")
@@ -116,7 +116,7 @@ def machine(request, image, network):
                     "--cap-add", "SYS_ADMIN", "--security-opt", "apparmor=unconfined", "--tmpfs", "/run", image, "sh", "-c", BOOT).strip()
     try:
         booted = Machine(container, request.param)
-        wait_until(lambda: booted.shell("systemctl is-active basic.target", check=False) == "active\n" or time.sleep(0.5), 60, "the boot")
+        wait_until(lambda: booted.shell("systemctl is-active basic.target", check=False) == "active\n" or time.sleep(0.5), "the boot")
         booted.install()
         yield booted
         print(booted.shell("journalctl --lines 60 --unit 'cairn*'"))  # pytest shows it if the test has failed
@@ -137,7 +137,7 @@ def test_a_lost_node_is_restored(machine, place):
         url = bucket_url("kafka-1")
         machine.start_store()
     machine.enable("cairnd")
-    machine.cairn("cluster", "health", "--wait", 60)
+    machine.cairn("cluster", "health", "--wait", WAIT_SECONDS)
     write_orders(machine.cairn)
     assert f'cairn_log_directory_state{{dir="{logs}",state="healthy"}} 1' in machine.shell("curl -sf http://kafka-1:9404/metrics")
 
@@ -158,7 +158,7 @@ def test_a_lost_node_is_restored(machine, place):
         machine.stop(unit)
 
     machine.shell(f"find {logs}/ -mindepth 1 -delete && systemctl start cairnd")
-    machine.cairn("cluster", "health", "--wait", 60)
+    machine.cairn("cluster", "health", "--wait", WAIT_SECONDS)
     assert "orders" not in machine.cairn("topic", "list")
     machine.cairn("restore", url)
     check_orders(machine.cairn)

@@ -19,7 +19,7 @@ from left_open import Producer
 from module_cluster import module_cluster
 from protection import add_authorizer
 from transaction_wire import coordinator_of
-from waiting import eventually, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_until
 
 pytestmark = pytest.mark.seconds(70)
 
@@ -214,20 +214,20 @@ def test_a_client_is_described_even_without_a_finding(apps, operator):
             client.partitions("unbatched")
         assert "it has only read the metadata" in operator("why", "client", "one-by-one")
         with repeating(lambda: client.write("unbatched"), 0):
-            wait_until(lambda: "It hardly batches" in operator("why", "client", "one-by-one"), 60, "the note on small requests")
+            wait_until(lambda: "It hardly batches" in operator("why", "client", "one-by-one"), "the note on small requests")
     assert "no broker lists a connection" in operator("why", "client", "nobody")
 
 
 def test_two_producers_take_a_transactional_id_from_each_other(apps, operator):
     apps.create("contested")
     first, second = (apps.producer(name, transactional_id="contested") for name in ("twin-a", "twin-b"))
-    first.init_transactions(60)
-    second.init_transactions(60)
+    first.init_transactions(WAIT_SECONDS)
+    second.init_transactions(WAIT_SECONDS)
     first.begin_transaction()
     first.produce("contested", "record")
     with pytest.raises(KafkaException):
-        first.commit_transaction(60)
-    apps.producer("twin-a", transactional_id="contested").init_transactions(60)
+        first.commit_transaction(WAIT_SECONDS)
+    apps.producer("twin-a", transactional_id="contested").init_transactions(WAIT_SECONDS)
     operator.expect("client twin-a", "producer_fenced", "client twin-b")
 
 
@@ -299,7 +299,7 @@ def test_fetches_wait_for_more_bytes_than_arrive(operator):
 
 def test_two_applications_share_a_group(operator):
     for subject in (("group", "mixed"), ("client", "email-service")):
-        wait_until(lambda: "give each its own group.id" in operator.attempt("why", *subject).stdout, 60, f"the note on {subject}")
+        wait_until(lambda: "give each its own group.id" in operator.attempt("why", *subject).stdout, f"the note on {subject}")
 
 
 def test_a_group_never_commits(operator):
@@ -337,12 +337,12 @@ def test_one_partition_has_a_bad_record(operator):
 def test_aborted_records_are_no_lag(apps, operator):
     apps.create("aborted", records=3)
     producer = apps.producer("aborting", transactional_id="aborting", batch_num_messages=5)
-    producer.init_transactions(60)
+    producer.init_transactions(WAIT_SECONDS)
     producer.begin_transaction()
     for _ in range(100):
         producer.produce("aborted", bytes(500))
-    producer.flush(60)
-    producer.abort_transaction(60)
+    producer.flush(WAIT_SECONDS)
+    producer.abort_transaction(WAIT_SECONDS)
     commit_at(apps, "careful", "aborted", 3)
     result = eventually(lambda: operator.expect_none("group careful", ("--stalled-after", 0)))
     assert result["unavailable"] == [], result
@@ -362,7 +362,7 @@ def test_a_client_creates_a_producer_for_each_record(apps, operator):
     def send():
         producer = apps.producer("wasteful", enable_idempotence=True)
         producer.produce("grown", "record", partition=0)
-        assert producer.flush(60) == 0
+        assert producer.flush(WAIT_SECONDS) == 0
     with repeating(send, 0), repeating(send, 0), repeating(send, 0):
         operator.expect("client wasteful", "producer_churn", "reuse one producer", options=STALL)
     assert "opened and closed" in operator("why", "client", "wasteful", *STALL)
@@ -417,7 +417,7 @@ def test_an_unusual_group_is_healthy(operator, group):
 
 def test_old_event_times_do_not_count_as_a_wait(apps):
     def check():
-        with urllib.request.urlopen(f"http://127.0.0.1:{apps.node.http_port}/metrics", timeout=30) as response:
+        with urllib.request.urlopen(f"http://127.0.0.1:{apps.node.http_port}/metrics", timeout=WAIT_SECONDS) as response:
             values = dict(re.findall(r'(cairn_group_lag_\w*seconds)\{group="replaying".*\} (.*)', response.read().decode()))
         assert float(values.get("cairn_group_lag_seconds", 0)) > 86_000 and float(values["cairn_group_lag_wait_seconds"]) < 60, values
     eventually(check)
@@ -468,9 +468,9 @@ def test_the_pause_for_a_quota_is_not_latency(node):
     began = time.monotonic()
     for _ in range(13):
         producer.produce("limited", bytes(10_000))
-    assert producer.flush(60) == 0
+    assert producer.flush(WAIT_SECONDS) == 0
     took = time.monotonic() - began
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=30) as response:
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=WAIT_SECONDS) as response:
         queued = re.search(r'requestqueuetimems_sum\{request="Produce"\} (.*)', response.read().decode())
     assert took > 1 and float(queued[1]) / 1000 < took / 4, (took, queued[1])
 

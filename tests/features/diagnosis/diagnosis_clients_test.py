@@ -38,7 +38,6 @@ def is_closed(connection):
     return True
 
 
-@pytest.mark.asan
 def test_tls_meets_a_plaintext_listener(operator):
     client = NamedClient(operator.bootstrap, "", source="127.0.0.8")
     with contextlib.suppress(OSError):
@@ -46,7 +45,6 @@ def test_tls_meets_a_plaintext_listener(operator):
     operator.expect("client 127.0.0.8", "wrong_protocol", "TLS")
 
 
-@pytest.mark.asan
 def test_an_address_has_too_many_connections(operator):
     first = NamedClient(operator.bootstrap, "first", source="127.0.0.9")
     first.call(wire.API_VERSIONS, 0, b"")
@@ -54,7 +52,6 @@ def test_an_address_has_too_many_connections(operator):
     operator.expect("client 127.0.0.9", "connection_limit", "max.connections.per.ip")
 
 
-@pytest.mark.asan
 def test_an_api_version_is_too_old(operator):
     client = NamedClient(operator.bootstrap, "ancient")
     client.send(wire.FETCH, 0, struct.pack(">iiii", -1, 0, 0, 0))
@@ -69,7 +66,6 @@ def test_a_producer_is_throttled(operator):
     operator.expect("client flooder", "client_throttled", "producer_byte_rate", "flooder")
 
 
-@pytest.mark.asan
 def test_records_are_rejected(operator):
     for name, setting, batch, code, cause in (
             ("large", "max.message.bytes=500", record_batch([bytes(1000)]), "record_too_large", "max.message.bytes"),
@@ -77,12 +73,11 @@ def test_records_are_rejected(operator):
             ("keyless", "cleanup.policy=compact", record_batch([b"x"]), "record_invalid", "key")):
         operator("topic", "create", name, "--config", setting)
         client = NamedClient(operator.bootstrap, f"{name}-writer")
-        wait_until(lambda: client.produce(name, 0, batch)[0] != wire.NOT_LEADER_OR_FOLLOWER, 30, "a rejection")
+        wait_until(lambda: client.produce(name, 0, batch)[0] != wire.NOT_LEADER_OR_FOLLOWER, "a rejection")
         operator.expect(f"client {name}-writer", code, cause)
         operator.expect(f"topic {name}", code, cause)
 
 
-@pytest.mark.asan
 def test_a_sequence_has_a_gap(operator):
     operator.fill("gaps")
     client = NamedClient(operator.bootstrap, "skipper")
@@ -110,7 +105,6 @@ def test_a_producer_is_fenced(operator):
     operator.expect("client zombie", "producer_fenced", "successor", "payments")
 
 
-@pytest.mark.asan
 def test_control_characters_do_not_reach_the_terminal(operator):
     name = "red\x1b[31m\x07\r\nforged\x9b2J"
     operator.fill("escapes")
@@ -195,7 +189,6 @@ def test_a_user_without_cluster_permissions_gets_unknown(secured):
     assert not denials, denials
 
 
-@pytest.mark.asan
 def test_a_login_fails(secured):
     client = NamedClient(secured.sasl, "mistyped", source="127.0.0.5")
     client.choose_mechanism("PLAIN")
@@ -218,7 +211,6 @@ def test_an_acl_denies_a_write(secured):
         secured.expect(subject, "access_denied", "Write", "ledger", "DENY")
 
 
-@pytest.mark.asan
 def test_plaintext_meets_a_tls_listener(secured):
     client = NamedClient(secured.tls, "plain", source="127.0.0.7")
     client.send(wire.API_VERSIONS, 0, b"")
@@ -226,7 +218,6 @@ def test_plaintext_meets_a_tls_listener(secured):
     secured.expect("client 127.0.0.7", "tls_handshake_failed", "plaintext")
 
 
-@pytest.mark.asan
 def test_a_client_does_not_trust_the_certificate(secured):
     client = NamedClient(secured.tls, "", source="127.0.0.4")
     with contextlib.suppress(ssl.SSLError):

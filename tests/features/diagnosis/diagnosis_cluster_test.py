@@ -5,7 +5,7 @@ import time
 import pytest
 
 from findings import Operator, repeating
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = [pytest.mark.seconds(20),
               pytest.mark.cluster(size=3, offsets_topic_num_partitions=2, transaction_state_log_num_partitions=2)]
@@ -21,13 +21,13 @@ def test_a_healthy_cluster_has_no_finding(cluster, operator):
     # Each command gets a producer ID. One per second or more would be the finding producer_churn.
     with operator.in_background("consume", "orders", "--group", "billing", "--from-beginning"), \
             repeating(lambda: operator("produce", "orders", stdin="order\n" * 20), 1.2):
-        wait_until(lambda: "Stable" in operator.attempt("group", "describe", "billing").stdout, 30, "a stable group")
+        wait_until(lambda: "Stable" in operator.attempt("group", "describe", "billing").stdout, "a stable group")
         for subject in ("", "topic orders", "partition orders-1", "group billing", "broker 2", "client 127.0.0.1"):
             operator.expect_none(subject)
         for node in cluster.nodes:
             node.stop()
             node.start()
-            operator("cluster", "health", "--wait", 60)
+            operator("cluster", "health", "--wait", WAIT_SECONDS)
         assert operator.expect_none()["unavailable"] == []
 
 

@@ -95,7 +95,7 @@ def start(scene):
     for node in scene.nodes:
         node.spawn(environment=scene.environments.get(node))
     for node in scene.nodes:
-        node.await_ready(60)
+        node.await_ready()
     return scene.cairn
 
 
@@ -126,7 +126,7 @@ def test_a_followers_directory_fails(scene):
     cairn = start(scene)
     cairn("topic", "create", "orders", *["--assign", "1,2,3"] * 2)
     scene.keep_writing("orders", (0, 1))
-    wait_until(lambda: list(disk.root.glob("orders-*")), 30, "a replica on the faulty disk")
+    wait_until(lambda: list(disk.root.glob("orders-*")), "a replica on the faulty disk")
     disk.fail(fault_shim.WRITE | fault_shim.ALLOCATE | fault_shim.SYNC)
     cairn.expect("topic orders", "follower_directory_failed", "broker 3")
     assert str(disk.root) in cairn.expect("broker 3", "directory_failed")["summary"]
@@ -180,11 +180,11 @@ def test_a_broker_keeps_pausing(scene):
     cairn, node = start(scene), scene.node(3)
     cairn("topic", "create", "orders", "--assign", "1,2,3")
     scene.keep_writing("orders", acks=1)
-    leader = wire.Client(scene.node(1).bootstrap, 30)
+    leader = wire.Client(scene.node(1).bootstrap)
     for _ in range(3):
-        wait_until(lambda: len(leader.partitions("orders")[0][1]) == 3, 60, "a whole ISR")
+        wait_until(lambda: len(leader.partitions("orders")[0][1]) == 3, "a whole ISR")
         node.process.send_signal(signal.SIGSTOP)
-        wait_until(lambda: len(leader.partitions("orders")[0][1]) == 2, 60, "a smaller ISR")
+        wait_until(lambda: len(leader.partitions("orders")[0][1]) == 2, "a smaller ISR")
         time.sleep(1)
         node.process.send_signal(signal.SIGCONT)
     cairn.expect("topic orders", "isr_flapping", "pauses")
@@ -357,7 +357,7 @@ def test_retention_cannot_free_a_disk(scene):
 @in_namespaces
 def test_the_metadata_disk_is_full(scene):
     disk, cairn = scene.small_disk(1, with_metadata=True), start(scene)
-    client, names = wire.Client(cairn.bootstrap, 30), (f"topic-{number}" for number in range(200))
+    client, names = wire.Client(cairn.bootstrap), (f"topic-{number}" for number in range(200))
     disk.fill()
     assert any(client.create_topic(name, 500) != 0 for name in names)
     cairn.expect("", "metadata_disk_full", "metadata.log.dir")

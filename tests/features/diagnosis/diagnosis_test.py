@@ -101,7 +101,7 @@ def test_a_lag_of_markers_is_none(operator):
     operator("topic", "create", "markers")
     operator("produce", "markers", "--transactional-id", "markers", "--timestamp", now_ms() - AN_HOUR_MS, stdin="a\nb\n")
     member = member_of(operator, "markers").enter().commit_at(2)
-    wait_for_records(lambda: member.client.latest_offset("markers") == 3, 30, "the commit marker")
+    wait_for_records(lambda: member.client.latest_offset("markers") == 3, "the commit marker")
     member.exit()
     assert operator.diagnose("group markers", "--stalled-after", 0)["findings"] == []
 
@@ -168,9 +168,9 @@ def test_a_member_does_not_revoke(operator):
     def is_assigned(count, owned):
         state.update(member.full("first", state["epoch"], owned))
         return len(state["assigned"] or ()) == count
-    wait_until(lambda: is_assigned(2, []), 30, "the first assignment")
+    wait_until(lambda: is_assigned(2, []), "the first assignment")
     assert newcomer.full("second", 0)["error"] == 0
-    wait_until(lambda: is_assigned(1, [0, 1]), 30, "the request to revoke")
+    wait_until(lambda: is_assigned(1, [0, 1]), "the request to revoke")
     operator.expect("group unrevoked", "rebalance_waits_for_revocation", "unrevoked-worker", options=SOON)
 
 

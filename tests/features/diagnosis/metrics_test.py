@@ -19,12 +19,11 @@ from command_line import Cli
 from module_cluster import module_cluster
 from needs import need_clients
 from node_metrics import metrics
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import Client
 
 pytestmark = pytest.mark.seconds(20)
 
-PATIENCE = 60
 REPLICAS = "kafka_server_replicamanager_"
 CONTROLLER = "kafka_controller_kafkacontroller_"
 ELECTIONS = "kafka_controller_controllerstats_"
@@ -36,7 +35,7 @@ PAGE = ROOT / "docs/METRICS.md"
 
 def rows(node):
     """{name: its line in the page}, from what /metrics says of each family and the labels that its lines have."""
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=10) as answer:
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=WAIT_SECONDS) as answer:
         text = answer.read().decode()
     found = {}
     for name, means, kind in re.findall(r"^# HELP (\w+) (.*)\n# TYPE \1 (\w+)$", text, re.M):
@@ -87,10 +86,10 @@ def open_transaction(cluster, topic):
     try:
         producer.stdin.write("one\ntwo\n")
         producer.stdin.flush()
-        wait_for_records(lambda: 2 in metrics(leader).get(UNDECIDED, {}).values(), PATIENCE, "two undecided records")
+        wait_for_records(lambda: 2 in metrics(leader).get(UNDECIDED, {}).values(), "two undecided records")
         yield
     finally:
-        producer.communicate(timeout=PATIENCE)
+        producer.communicate(timeout=WAIT_SECONDS)
 
 
 def test_everybody_agrees_on_the_quorum(cluster):
@@ -98,7 +97,7 @@ def test_everybody_agrees_on_the_quorum(cluster):
     leader = cluster.id_of(active)
     for node in cluster.nodes:
         seen = wait_until(lambda: (m := metrics(node)) and m[QUORUM + "current_leader"][""] == leader and m,
-                          PATIENCE, "every node knows the leader")
+                          "every node knows the leader")
         state = "leader" if node is active else "follower"
         assert seen[QUORUM + "current_state_info"] == {f'state="{state}"': 1}, seen[QUORUM + "current_state_info"]
         assert seen[QUORUM + "current_epoch"][""] == seen[QUORUM + "log_end_epoch"][""] >= 1
@@ -165,7 +164,7 @@ def test_readers_of_committed_transactions_wait_for_an_open_one(cluster):
     leader = cluster.nodes[0]
     with open_transaction(cluster, "undecided"):
         assert metrics(leader)[UNDECIDED] == {'topic="undecided",partition="0"': 2}
-    wait_for_records(lambda: UNDECIDED not in metrics(leader), PATIENCE, "the decision")
+    wait_for_records(lambda: UNDECIDED not in metrics(leader), "the decision")
     assert value(leader, "kafka_server_addpartitionstotxnmanager_verificationtimems_count") >= 1
     for coordinator in ("group", "transaction"):
         slowest, average = (max(value(node, f"kafka_server_{coordinator}_coordinator_metrics_partition_load_time_{which}")
@@ -177,7 +176,7 @@ def test_the_page_says_what_metrics_say_of_themselves(cluster, tmp_path):
     served = {}  # a node without traffic has fewer labels
     with open_transaction(cluster, "shown-undecided"):
         Cli(cluster.nodes[0].bootstrap)("backup", "run", tmp_path / "backup", "--once", "--topic", "shown-undecided")
-        wait_until(lambda: any("cairn_backup_exact_point_timestamp_seconds" in metrics(node) for node in cluster.nodes), PATIENCE,
+        wait_until(lambda: any("cairn_backup_exact_point_timestamp_seconds" in metrics(node) for node in cluster.nodes),
                    "the backup's metric")
         for node in cluster.nodes:
             for name, row in rows(node).items():
@@ -199,8 +198,8 @@ def test_a_consumer_reads_from_the_replica_in_its_rack(cluster):
     create(cluster, "near", cluster.nodes)
     produce(leader, "near")
     # The leader selects only replicas in the ISR, and a slow follower leaves it after 600 ms.
-    with contextlib.closing(Client(leader.bootstrap, 30)) as client:
-        wait_until(lambda: len(client.partitions("near")[0][1]) == 3, PATIENCE, "an ISR of three")
+    with contextlib.closing(Client(leader.bootstrap)) as client:
+        wait_until(lambda: len(client.partitions("near")[0][1]) == 3, "an ISR of three")
     read = run("kcat", "-C", "-b", leader.bootstrap, "-t", "near", "-o", "beginning", "-c", 100,
                "-X", f"client.rack={near.settings['broker.rack']}")
     assert read == "".join(f"record {n}\n" for n in range(100)), read
@@ -216,7 +215,7 @@ def test_a_follower_that_pauses_leaves_the_isr_and_comes_back(cluster):
     create(cluster, "paused", order, min_insync_replicas=3)
     produce(leader, "paused")
     before = wait_until(lambda: (m := metrics(leader))[REPLICAS + "underreplicatedpartitions"].get("", 0) == 0 and m,
-                        PATIENCE, "all in sync")
+                        "all in sync")
     at_ease = {name: before[REPLICAS + name].get("", 0) for name in
                ("isrexpands_total", "underreplicatedpartitions", "underminisrpartitioncount")}
     assert at_ease["underreplicatedpartitions"] == at_ease["underminisrpartitioncount"] == 0, at_ease
@@ -224,13 +223,13 @@ def test_a_follower_that_pauses_leaves_the_isr_and_comes_back(cluster):
     try:
         produce(leader, "paused", "--acks", "1", "--no-idempotence")  # who has all there is does not lag
         # The controller takes a silent broker out of the ISR before its leader does: no shrink is counted.
-        wait_until(lambda: value(leader, REPLICAS + "underreplicatedpartitions") > 0, PATIENCE, "under-replicated")
-        wait_until(lambda: value(leader, REPLICAS + "underminisrpartitioncount") == 1, PATIENCE, "under min ISR")
+        wait_until(lambda: value(leader, REPLICAS + "underreplicatedpartitions") > 0, "under-replicated")
+        wait_until(lambda: value(leader, REPLICAS + "underminisrpartitioncount") == 1, "under min ISR")
     finally:
         follower.process.send_signal(signal.SIGCONT)
-    wait_until(lambda: value(leader, REPLICAS + "isrexpands_total") > at_ease["isrexpands_total"], PATIENCE,
+    wait_until(lambda: value(leader, REPLICAS + "isrexpands_total") > at_ease["isrexpands_total"],
                "the ISR expands")
-    wait_until(lambda: total(cluster.nodes, REPLICAS + "underreplicatedpartitions") == 0, PATIENCE, "all in sync again")
+    wait_until(lambda: total(cluster.nodes, REPLICAS + "underreplicatedpartitions") == 0, "all in sync again")
     assert value(leader, REPLICAS + "underminisrpartitioncount") == 0
     lags = metrics(follower).get("kafka_server_fetcherlagmetrics_consumerlag", {})
     assert any('topic="paused"' in labels for labels in lags), lags
@@ -243,16 +242,16 @@ def test_a_killed_leader_is_followed_by_an_election(cluster):
     create(cluster, "alone", [victim])
     elections = value(active, ELECTIONS + "leaderelectionrateandtimems_count")
     victim.kill()
-    wait_until(lambda: value(active, CONTROLLER + "fencedbrokercount") == 1, PATIENCE, "a fenced broker")
-    wait_until(lambda: value(active, ELECTIONS + "leaderelectionrateandtimems_count") > elections, PATIENCE, "an election")
-    wait_until(lambda: value(active, CONTROLLER + "offlinepartitionscount") == 1, PATIENCE, "a partition without leader")
+    wait_until(lambda: value(active, CONTROLLER + "fencedbrokercount") == 1, "a fenced broker")
+    wait_until(lambda: value(active, ELECTIONS + "leaderelectionrateandtimems_count") > elections, "an election")
+    wait_until(lambda: value(active, CONTROLLER + "offlinepartitionscount") == 1, "a partition without leader")
     assert value(active, CONTROLLER + "activebrokercount") == 2
     assert value(active, CONTROLLER + "preferredreplicaimbalancecount") >= 1
     assert value(active, ELECTIONS + "uncleanleaderelections_total") == 0
-    victim.start(seconds=PATIENCE)
-    wait_until(lambda: value(active, CONTROLLER + "fencedbrokercount") == 0, PATIENCE, "no fenced broker")
-    wait_until(lambda: value(active, CONTROLLER + "offlinepartitionscount") == 0, PATIENCE, "no partition offline")
-    wait_until(lambda: total(cluster.nodes, REPLICAS + "underreplicatedpartitions") == 0, PATIENCE, "all in sync again")
+    victim.start()
+    wait_until(lambda: value(active, CONTROLLER + "fencedbrokercount") == 0, "no fenced broker")
+    wait_until(lambda: value(active, CONTROLLER + "offlinepartitionscount") == 0, "no partition offline")
+    wait_until(lambda: total(cluster.nodes, REPLICAS + "underreplicatedpartitions") == 0, "all in sync again")
 
 
 def test_an_unclean_election_is_counted(cluster):
@@ -261,12 +260,12 @@ def test_an_unclean_election_is_counted(cluster):
     create(cluster, "unclean", [leader, follower], min_insync_replicas=1, unclean_leader_election_enable="true")
     produce(leader, "unclean")
     follower.kill()
-    wait_until(lambda: value(active, CONTROLLER + "fencedbrokercount") == 1, PATIENCE, "a fenced broker")
+    wait_until(lambda: value(active, CONTROLLER + "fencedbrokercount") == 1, "a fenced broker")
     produce(leader, "unclean", "--acks", "all")
     leader.kill()  # the quorum waits for the other now, and so does the topic
-    follower.start(seconds=PATIENCE)
+    follower.start()
     alive = [active, follower]
-    wait_until(lambda: total(alive, ELECTIONS + "uncleanleaderelections_total") == 1, PATIENCE, "an unclean election")
+    wait_until(lambda: total(alive, ELECTIONS + "uncleanleaderelections_total") == 1, "an unclean election")
     decided = cluster.active(alive)
     assert re.search(r"unclean leader election.*unclean-0", decided.log.read_text())
-    leader.start(seconds=PATIENCE)
+    leader.start()

@@ -18,7 +18,7 @@ from module_cluster import module_cluster
 from needs import need_clients
 from protection import issue
 from transaction_wire import coordinator_of
-from waiting import eventually, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_until
 
 pytestmark = pytest.mark.seconds(20)
 
@@ -135,7 +135,7 @@ def cluster(request):
 
 
 def scrape(node):
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=30) as response:
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=WAIT_SECONDS) as response:
         return response.read().decode()
 
 
@@ -171,8 +171,8 @@ def fill(cluster, topic, *partitions):
 
 
 def member_of(cluster, group, topic):
-    client = wire.Client(cluster.nodes[0].bootstrap, 30)
-    _, id_ = wait_until(lambda: (found := coordinator_of(client, group, 0))[0] == 0 and found, 30, "a coordinator")
+    client = wire.Client(cluster.nodes[0].bootstrap)
+    _, id_ = wait_until(lambda: (found := coordinator_of(client, group, 0))[0] == 0 and found, "a coordinator")
     member = Member(cluster.nodes[id_ - 1].bootstrap, "worker", group, topic)
     member.coordinator = cluster.nodes[id_ - 1]
     return member
@@ -248,5 +248,5 @@ def test_lag_moves_with_the_coordinator(cluster):
     fill(cluster, "moved", [old])
     coordinator = member_of(cluster, "moved", "moved").commit_at(3).coordinator
     await_lag([coordinator], "moved", {"moved": (7, old)})
-    coordinator.stop(60)
+    coordinator.stop()
     await_lag([node for node in cluster.nodes if node is not coordinator], "moved", {"moved": (7, old)})

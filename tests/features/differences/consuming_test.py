@@ -54,13 +54,13 @@ def test_a_consumer_that_pauses_while_memory_is_short_loses_nothing(server):
         Cli(cluster.bootstrap)("topic", "create", "t", "--partitions", 20)
         with SteadyClient(LIBRDKAFKA, "consume", cluster.bootstrap, "t", 20) as paused:
             producer = NumberProducer(cluster, "t", partitions=20, size=20_000).send(20)
-            wait_for_records(lambda: len(paused.records) == 20, 60, "the first records")
+            wait_for_records(lambda: len(paused.records) == 20, "the first records")
             producer.send(2000).flush()
             paused.process.send_signal(signal.SIGSTOP)
             numbers = producer.send(2000).flush()
             time.sleep(35)
             paused.process.send_signal(signal.SIGCONT)
-            wait_for_records(lambda: len(paused.records) >= len(numbers), 120, "the remaining records")
+            wait_for_records(lambda: len(paused.records) >= len(numbers), "the remaining records")
             assert sorted(int(record.value) for record in paused.records) == numbers
 
 
@@ -100,11 +100,11 @@ class Member(threading.Thread):
 
 
 def wait_for_balance(members, partitions=12):
-    wait_until(lambda: {member.partitions for member in members} == {partitions // len(members)}, 60, "an even assignment")
+    wait_until(lambda: {member.partitions for member in members} == {partitions // len(members)}, "an even assignment")
 
 
 def assert_processed_once(processed, numbers):
-    wait_for_records(lambda: set(processed) == set(numbers), 60, "the last record")
+    wait_for_records(lambda: set(processed) == set(numbers), "the last record")
     assert [number for number, times in collections.Counter(processed).items() if times > 1] == []
 
 
@@ -144,7 +144,7 @@ def test_a_group_changes_its_protocol_in_both_directions_and_skips_nothing(serve
                 member.leave()
             last = Member(cluster, processed, "classic", **classic)
         numbers = producer.flush()
-        wait_for_records(lambda: set(processed) == set(numbers), 60, "the last record")
+        wait_for_records(lambda: set(processed) == set(numbers), "the last record")
         last.leave()
         print(f"{len(processed) - len(numbers)} of {len(numbers)} records were repeated")
         assert len(processed) < 1.2 * len(numbers)  # a classic member cannot commit during a rebalance
@@ -179,12 +179,12 @@ def test_share_workers_finish_every_job_while_their_state_and_their_leader_are_l
         cli("config", "set", "group", "g", "share.auto.offset.reset=earliest")
         cli("produce", "jobs", "--batch-size", 1, stdin="".join(f"{job} 100\n" for job in range(300)))
         with ShareWorkers(cluster.directory, cluster.bootstrap, "g", "jobs", threads=2, max_poll_records=1) as workers:
-            wait_for_records(lambda: len(workers.done) > 30, 120, "the first jobs")
+            wait_for_records(lambda: len(workers.done) > 30, "the first jobs")
             cluster.nodes[2].stop()
             time.sleep(3)
             cluster.nodes[2].start()
-            wait_for_records(lambda: len(workers.done) > 150, 120, "half of the jobs")
+            wait_for_records(lambda: len(workers.done) > 150, "half of the jobs")
             cluster.nodes[0].stop()
-            wait_for_records(lambda: len(workers.done) == 300, 120, "the end of all jobs")
+            wait_for_records(lambda: len(workers.done) == 300, "the end of all jobs")
         print(f"{workers.started.total()} executions")
         assert workers.started.total() <= 330

@@ -8,6 +8,7 @@ import pytest
 from both_servers import SERVERS, NumberProducer, assert_stored, cluster_of, create
 from cairn_process import CAIRN, free_port, run
 from protection import PEM_FROM_DIRECTORY, add_all_kinds, tls_secret
+from waiting import WAIT_SECONDS
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(100)]
 PROTOCOLS = {"listener_security_protocol_map": ",".join(
@@ -31,9 +32,9 @@ def test_a_new_password_or_mechanism_leaves_a_running_producer_connected(server)
                                   sasl_mechanism="SCRAM-SHA-256", sasl_username="app", sasl_password="old")
         for change in (("--add-config", "SCRAM-SHA-256=[password=new]"), ("--add-config", "SCRAM-SHA-512=[password=new]"),
                        ("--delete-config", "SCRAM-SHA-256")):
-            producer.send(5).flush(20)
+            producer.send(5).flush(WAIT_SECONDS)
             alter_user(cluster, *change)
-        assert_stored(cluster, "t", producer.send(5).flush(20))
+        assert_stored(cluster, "t", producer.send(5).flush(WAIT_SECONDS))
 
 
 @SERVERS
@@ -48,7 +49,7 @@ def test_clients_connect_while_the_keystore_is_half_written_or_missing(server):
             time.sleep(7)
             producer = NumberProducer(cluster, "t", bootstrap_servers=addresses["SSL"], security_protocol="SSL",
                                       ssl_ca_location=trust["ssl.truststore.location"])
-            assert producer.send(1).flush(20) == [0]
+            assert producer.send(1).flush(WAIT_SECONDS) == [0]
 
 
 @SERVERS
@@ -71,4 +72,4 @@ def test_clients_connect_while_mounted_pem_values_are_replaced(server):
             time.sleep(7)
             producer = NumberProducer(cluster, "t", bootstrap_servers=address, security_protocol="SSL",
                                       ssl_ca_location=str(mounted / "ca.crt"))
-            assert producer.send(1).flush(20) == [0]
+            assert producer.send(1).flush(WAIT_SECONDS) == [0]

@@ -7,7 +7,7 @@ import pytest
 
 from both_servers import SERVERS, NumberProducer, assert_stored, assigned_consumer, cluster_of, create, read_until, wait_for_isr
 from command_line import Cli
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import Client
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(600)]
@@ -29,7 +29,7 @@ def test_a_preferred_election_beside_a_paused_follower_ends_and_blocks_no_produc
                 def has_moved():
                     Cli(cluster.nodes[0].bootstrap).attempt("cluster", "elect", "preferred", "--topic", "t")
                     return Client(cluster.nodes[0].bootstrap).partitions("t")[0][0] == 2
-                wait_until(has_moved, 90, "the election")
+                wait_until(has_moved, "the election")
             finally:
                 cluster.nodes[2].process.send_signal(signal.SIGCONT)
         assert_stored(cluster, "t", producer.flush())
@@ -44,13 +44,13 @@ def test_a_log_is_compacted_while_a_replica_is_down(server):
         producer = NumberProducer(cluster, "t").producer
         for number in range(40):
             producer.produce("t", b"%d" % number, key=b"same")
-            producer.flush(60)
+            producer.flush(WAIT_SECONDS)
             time.sleep(0.05)
 
         def stored():
             with assigned_consumer(cluster, "t") as consumer:
                 return read_until(consumer, [39])
-        wait_until(lambda: len(stored()) < 10, 60, "compaction")
+        wait_until(lambda: len(stored()) < 10, "compaction")
 
 
 @SERVERS

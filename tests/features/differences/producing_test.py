@@ -8,6 +8,7 @@ from confluent_kafka import KafkaException
 
 from both_servers import SERVERS, NumberProducer, assert_stored, assigned_consumer, cluster_of, create, read_until, wait_for_isr
 from command_line import Cli
+from waiting import WAIT_SECONDS
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(500)]
 TRANSACTION_STATE = "__transaction_state"
@@ -41,7 +42,7 @@ def test_a_producer_whose_state_expired_continues_at_a_new_leader(server):
         time.sleep(3)
         cluster.nodes[0].stop()
         wait_for_isr(cluster, "t", {2, 3})
-        assert_stored(cluster, "t", producer.send(10).flush(30))
+        assert_stored(cluster, "t", producer.send(10).flush(WAIT_SECONDS))
 
 
 @SERVERS
@@ -57,14 +58,14 @@ def test_batches_that_expand_greatly_are_recompressed(server):
 
 def transactional(cluster, topic, **settings):
     producer = NumberProducer(cluster, topic, transactional_id="tx", **settings)
-    producer.producer.init_transactions(120)
+    producer.producer.init_transactions(WAIT_SECONDS)
     return producer
 
 
 def commit(producer, count):
     producer.producer.begin_transaction()
     producer.send(count)
-    producer.producer.commit_transaction(120)
+    producer.producer.commit_transaction(WAIT_SECONDS)
 
 
 @SERVERS
@@ -101,7 +102,7 @@ def test_a_transaction_that_timed_out_stays_invisible_and_its_successor_commits(
         slow.send(20).flush()
         time.sleep(4)
         with pytest.raises(KafkaException) as failure:
-            slow.producer.commit_transaction(30)
+            slow.producer.commit_transaction(WAIT_SECONDS)
         print(failure.value.args[0].name())
         successor = transactional(cluster, "t")
         commit(successor, 30)
@@ -121,7 +122,7 @@ def test_a_fenced_producer_is_rejected_while_a_follower_of_the_coordinator_is_st
         cluster.nodes[1].process.send_signal(signal.SIGSTOP)
         began = time.monotonic()
         with pytest.raises(KafkaException) as failure:
-            zombie.producer.commit_transaction(60)
+            zombie.producer.commit_transaction(WAIT_SECONDS)
         print(f"rejected after {time.monotonic() - began:.1f} s")
         assert failure.value.args[0].fatal()
         cluster.nodes[1].process.send_signal(signal.SIGCONT)

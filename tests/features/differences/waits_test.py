@@ -8,7 +8,7 @@ from confluent_kafka import OFFSET_STORED, KafkaException, Producer, TopicPartit
 
 from both_servers import SERVERS, NumberProducer, assert_stored, assigned_consumer, cluster_of, create, read_until, wait_for_isr
 from kafka_process import Kafka
-from waiting import wait_for_records
+from waiting import WAIT_SECONDS, wait_for_records
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(400)]
 
@@ -29,7 +29,7 @@ def median_latency(producer, other_topic, seconds=8):
         sent += 1
         producer.poll(0.05)
         time.sleep(0.05)
-    wait_for_records(lambda: producer.poll(0.1) >= 0 and len(latencies) == sent, 120, "the acknowledgements")
+    wait_for_records(lambda: producer.poll(0.1) >= 0 and len(latencies) == sent, "the acknowledgements")
     print(f"median {sorted(latencies)[sent // 2]:.3f} s, longest {max(latencies):.3f} s")
     return sorted(latencies)[sent // 2]
 
@@ -37,7 +37,7 @@ def median_latency(producer, other_topic, seconds=8):
 def connected_producer(node):
     producer = Producer({"bootstrap.servers": node.bootstrap, "log_level": 0, "topic.metadata.propagation.max.ms": 120_000})
     producer.produce("healthy", b"v")
-    assert producer.flush(60) == 0
+    assert producer.flush(WAIT_SECONDS) == 0
     return producer
 
 
@@ -103,7 +103,7 @@ def test_committed_offsets_are_read_while_their_topic_has_too_few_replicas(serve
             wait_for_isr(cluster, "__consumer_offsets", {2})
         # Metadata can name the coordinator before it serves, and an assigned librdkafka consumer does not retry NOT_COORDINATOR.
         with assigned_consumer(cluster, "t", isolation_level="read_uncommitted") as consumer:
-            wait_for_records(lambda: committed_offset(consumer) in (4, 6), 40, "the committed offset")
+            wait_for_records(lambda: committed_offset(consumer) in (4, 6), "the committed offset")
         with assigned_consumer(cluster, "t", offset=OFFSET_STORED, isolation_level="read_uncommitted") as consumer:
             assert read_until(consumer, [9], 40) in (numbers[4:], numbers[6:])
 

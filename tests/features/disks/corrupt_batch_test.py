@@ -3,7 +3,7 @@
 import pytest
 
 from bit_flips import flip_bit
-from disk_cluster import EXT4, WAIT_SECONDS, XFS, disk_cluster, long
+from disk_cluster import EXT4, XFS, disk_cluster, long
 from node_metrics import metrics
 from steady_clients import JAVA, LIBRDKAFKA
 from waiting import wait_for_records, wait_until
@@ -24,14 +24,14 @@ def label(number):
 def write_two_segments(cluster):
     cluster.create(partitions=1, segment_bytes=1 << 20)
     written = cluster.write_values([label(number) + "x" * 10_000 for number in range(RECORDS)])
-    wait_for_records(lambda: all(len(node.batches()) == RECORDS for node in cluster.nodes), WAIT_SECONDS, "the replication")
+    wait_for_records(lambda: all(len(node.batches()) == RECORDS for node in cluster.nodes), "the replication")
     closed, active = cluster.nodes[0].segments()
     assert CLOSED < int(active.stem) < ACTIVE
     return written, cluster.nodes[0].batches()
 
 
 def await_repair(cluster, intact):
-    wait_for_records(lambda: all(node.batches() == intact for node in cluster.nodes), WAIT_SECONDS, "the repair of every replica")
+    wait_for_records(lambda: all(node.batches() == intact for node in cluster.nodes), "the repair of every replica")
     cluster.await_in_sync()
 
 
@@ -47,7 +47,7 @@ def test_consumers_read_past_a_corrupt_batch_of_the_leader(storage, library, num
     with disk_cluster(storage) as cluster:
         leader = cluster.nodes[0]
         written, intact = write_two_segments(cluster)
-        leader.stop(WAIT_SECONDS)  # so that it reads the batch from its disk
+        leader.stop()  # so that it reads the batch from its disk
         flip_bit(leader.segments(), label(number).encode())
         cluster.restart([leader])
         cluster.elect_preferred_leaders()
@@ -66,7 +66,7 @@ def test_the_scrub_repairs_different_batches_on_all_replicas(storage):
         for node, number in zip(cluster.nodes, (CLOSED, CLOSED + 1, ACTIVE)):
             flip_bit(node.segments(), label(number).encode())
         await_repair(cluster, intact)
-        wait_until(lambda: all(map(repairs, cluster.nodes)), WAIT_SECONDS, "a repair in the metrics of each node")
+        wait_until(lambda: all(map(repairs, cluster.nodes)), "a repair in the metrics of each node")
         cluster.check_values(written)
         cluster.stop_and_verify()
 
@@ -105,15 +105,15 @@ def test_a_repair_of_a_compacted_log_restores_no_deleted_key(compacting, corrupt
         def is_compacted():
             cluster.write([record_batch([b"x"], keys=[b"filler"])])  # only closed segments are compacted
             return all(stored(cluster.nodes[id_ - 1]) == list(kept.items()) for id_ in compacting)
-        wait_until(is_compacted, WAIT_SECONDS, "the removal of the tombstones")
+        wait_until(is_compacted, "the removal of the tombstones")
         assert all(len(stored(node)) == 4 * KEYS for node in cluster.nodes if node.id not in compacting)
 
         victim = cluster.nodes[0]
-        victim.stop(WAIT_SECONDS)  # so that its cleaner does not replace the file during the flip
+        victim.stop()  # so that its cleaner does not replace the file during the flip
         flip_bit(victim.segments(), corrupt)
         cluster.restart([victim])
-        wait_for_records(lambda: corrupt in table(victim).values(), WAIT_SECONDS, "the repair")
-        wait_until(lambda: repairs(victim), WAIT_SECONDS, "a repair in the metrics")
+        wait_for_records(lambda: corrupt in table(victim).values(), "the repair")
+        wait_until(lambda: repairs(victim), "a repair in the metrics")
         cluster.elect_preferred_leaders()
         cluster.stop_and_verify()
         assert [table(node) for node in cluster.nodes] == [kept] * 3

@@ -16,12 +16,11 @@ from log_files import batches_of
 from loop_disk import SMALLEST_XFS, LoopDisk, why_unavailable
 from needs import need_jars, skip
 from steady_clients import JAVA, LIBRDKAFKA, SteadyConsumer, SteadyProducer
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import Client, in_time, record_batch, records
 
 PLAIN, EXT4, XFS = "plain", "ext4", "xfs"
 TOPIC, PARTITIONS = "orders", 6
-WAIT_SECONDS = 90
 PARTITION_CHANGE_RECORD = b"\x01\x05"  # the frame version and the type
 
 Partition = collections.namedtuple("Partition", "leader isr replicas")
@@ -159,7 +158,7 @@ class DiskCluster(Cluster):
         def holds(node):
             found = node.leaders_and_isrs(topic)
             return found and all(condition(Partition(*state, self.places[topic][index])) for index, state in found.items())
-        wait_until(lambda: all(map(holds, among or self.brokers)), seconds, what)
+        wait_until(lambda: all(map(holds, among or self.brokers)), what, seconds)
 
     def await_in_sync(self, topic=TOPIC):
         self.await_partitions(lambda one: one.leader > 0 and len(one.isr) == len(one.replicas), f"full ISRs of {topic}", topic)
@@ -175,17 +174,17 @@ class DiskCluster(Cluster):
     def elect_preferred_leaders(self, topic=TOPIC):
         """The election is repeated, because it fails while the disk of a preferred replica still counts as unhealthy."""
         self.await_in_sync(topic)
-        wait_until(lambda: self.cli.attempt("cluster", "elect", "preferred", "--topic", topic).returncode == 0, WAIT_SECONDS, "an election")
+        wait_until(lambda: self.cli.attempt("cluster", "elect", "preferred", "--topic", topic).returncode == 0, "an election")
         self.await_preferred_leaders(topic)
 
     def write(self, batches, partition=0, topic=TOPIC, acks=-1):
         """Sends the batches one at a time. Returns the base offset of each. Needs a stable leader."""
-        leader_id, _ = wait_until(lambda: self.brokers[0].leaders_and_isrs(topic), WAIT_SECONDS, f"the metadata of {topic}")[partition]
+        leader_id, _ = wait_until(lambda: self.brokers[0].leaders_and_isrs(topic), f"the metadata of {topic}")[partition]
         leader = self.nodes[leader_id - 1]
-        with contextlib.closing(Client(leader.bootstrap, WAIT_SECONDS)) as client, in_time(f"a write to {topic}"):
+        with contextlib.closing(Client(leader.bootstrap)) as client, in_time(f"a write to {topic}"):
             def send(batch):
                 return wait_until(lambda: (result := client.produce(topic, partition, batch, acks))[0] == 0 and result,
-                                  WAIT_SECONDS, f"a write to {topic}")[1]
+                                  f"a write to {topic}")[1]
             return [send(batch) for batch in batches]
 
     def write_values(self, values, partition=0, topic=TOPIC):
@@ -207,7 +206,7 @@ class DiskCluster(Cluster):
         assert values
         with SteadyConsumer(library, bootstrap or self.bootstrap, topic, max(values)[0] + 1) as consumer:
             try:
-                wait_for_records(lambda: consumer.has_read(values), WAIT_SECONDS / 2, "the read of all acknowledged records")
+                wait_for_records(lambda: consumer.has_read(values), "the read of all acknowledged records", WAIT_SECONDS / 2)
             except AssertionError as error:
                 missing = sorted(place for place, _ in values.items() - consumer.values().items())
                 error.add_note(f"{len(missing)} of {len(values)} records are missing or wrong, first at (partition, offset) "
@@ -236,10 +235,10 @@ class DiskCluster(Cluster):
         """Each node listens before the next one starts."""
         for node in nodes:
             node.spawn()
-            wait_until(lambda: listens(node.controller_port), WAIT_SECONDS, f"the controller listener of node {node.id}")
+            wait_until(lambda: listens(node.controller_port), f"the controller listener of node {node.id}")
 
     def restart(self, nodes):
-        start_all(nodes, WAIT_SECONDS)
+        start_all(nodes)
 
     def stop_and_verify(self):
         """`cairn log verify` finds no corrupt file."""
@@ -265,7 +264,7 @@ def need_library(library):
 def await_writes(producer, count=1, seconds=WAIT_SECONDS):
     """Waits for `count` new records in every partition."""
     since = time.monotonic()
-    wait_until(lambda: producer.has_written(since, count), seconds, f"a write of {producer.library} to every partition")
+    wait_until(lambda: producer.has_written(since, count), f"a write of {producer.library} to every partition", seconds)
 
 
 @contextlib.contextmanager

@@ -4,10 +4,10 @@ import time
 
 import pytest
 
-from disk_cluster import EXT4, PARTITIONS, WAIT_SECONDS, XFS, await_writes, cases, disk_cluster, long
+from disk_cluster import EXT4, PARTITIONS, XFS, await_writes, cases, disk_cluster, long
 from loop_disk import MIB
 from steady_clients import LIBRDKAFKA
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import record_batch
 
 BEFORE_REQUEST_TIMEOUT = 25  # also below replica.lag.time.max.ms, after which any leader removes a follower
@@ -22,13 +22,13 @@ def write_bulk(cluster, acks):
 
 
 def await_health(cluster, code):
-    wait_until(lambda: cluster.cli.attempt("cluster", "health").returncode == code, WAIT_SECONDS, f"exit code {code} of cluster health")
+    wait_until(lambda: cluster.cli.attempt("cluster", "health").returncode == code, f"exit code {code} of cluster health")
 
 
 def await_recovery(cluster, victim):
     """After the deletion of the topic that filled the disk."""
     began = time.monotonic()
-    wait_until(lambda: not any(victim.root.glob(f"{BULK}-*")), WAIT_SECONDS, "the removal of the deleted topic, without a stray")
+    wait_until(lambda: not any(victim.root.glob(f"{BULK}-*")), "the removal of the deleted topic, without a stray")
     cluster.await_in_sync()
     print(f"node {victim.id} was in sync again after {time.monotonic() - began:.1f} s")
     cluster.elect_preferred_leaders()  # after a restart, only the periodic check would return the leadership
@@ -46,7 +46,7 @@ def survive_full_disk(cluster, victim, library, end_node):
         await_writes(producer, seconds=BEFORE_REQUEST_TIMEOUT)
         print(f"the longest pause of {library} was {producer.longest_pause(began):.1f} s")
         await_health(cluster, 1)
-        wait_until(lambda: "unhealthy_disk" in cluster.cli("cluster", "health", "--json", code=1), WAIT_SECONDS, "a report of the disk")
+        wait_until(lambda: "unhealthy_disk" in cluster.cli("cluster", "health", "--json", code=1), "a report of the disk")
 
         end_node(victim)
         victim.disk.fill()  # a shutdown frees space
@@ -70,7 +70,7 @@ def test_a_broker_with_a_full_disk_restarts_and_rejoins(storage, library):
 @cases()
 def test_the_active_controller_with_a_full_disk_stops_and_rejoins(storage, library):
     with disk_cluster(storage, **PROMPT_DELETION) as cluster:
-        survive_full_disk(cluster, cluster.active(), library, lambda node: node.stop(WAIT_SECONDS))
+        survive_full_disk(cluster, cluster.active(), library, lambda node: node.stop())
 
 
 @pytest.mark.parametrize(("storage", "deletion"), [(XFS, "after the restart"), long(XFS, "before the restart"),

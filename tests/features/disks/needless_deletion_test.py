@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from disk_cluster import TOPIC, WAIT_SECONDS, DiskNode, disk_cluster
+from disk_cluster import TOPIC, DiskNode, disk_cluster
 from waiting import wait_for_records, wait_until
 
 pytestmark = pytest.mark.seconds(15)
@@ -28,7 +28,7 @@ def test_running_brokers_keep_the_replicas_that_rescued_metadata_lacks() -> None
         for topic in ("moved", "newer"):
             cluster.write_values([f"record of {topic}"], topic=topic)
         cluster.cli("cluster", "reassign", "--topic", "moved", "--partition", 0, "--replicas", second.id)
-        wait_until(lambda: not first.segments(topic="moved"), WAIT_SECONDS, "the end of the reassignment")
+        wait_until(lambda: not first.segments(topic="moved"), "the end of the reassignment")
         assert "deleting a replica that was reassigned" in first.log.read_text()
 
         controller.stop()
@@ -37,7 +37,7 @@ def test_running_brokers_keep_the_replicas_that_rescued_metadata_lacks() -> None
         cluster.cli("log", "rescue", controller.root)
         controller.start()
         for topic in ("moved", "newer"):
-            wait_until(lambda topic=topic: not second.segments(topic=topic), WAIT_SECONDS, "the rescued metadata")
+            wait_until(lambda topic=topic: not second.segments(topic=topic), "the rescued metadata")
             assert f"record of {topic}".encode() in strays(second, topic)
 
 
@@ -46,7 +46,7 @@ def test_a_replica_without_its_first_segments_gets_them_back_before_it_leads() -
         victim = cluster.plain_broker()
         cluster.create(places=[[node.id for node in (victim, *cluster.others(victim))]], segment_index_bytes=40, index_interval_bytes=1)
         written = cluster.write_values([f"value-{number}" for number in range(30)])
-        wait_for_records(lambda: len(victim.batches()) == len(written), WAIT_SECONDS, "the replication")
+        wait_for_records(lambda: len(victim.batches()) == len(written), "the replication")
         victim.stop()
         segments = victim.segments()
         assert len(segments) > 3
@@ -54,6 +54,6 @@ def test_a_replica_without_its_first_segments_gets_them_back_before_it_leads() -
             segment.unlink()
 
         victim.start()
-        wait_for_records(lambda: len(victim.batches()) == len(written), WAIT_SECONDS, "the repair")
+        wait_for_records(lambda: len(victim.batches()) == len(written), "the repair")
         cluster.elect_preferred_leaders()
         assert cluster.cli("consume", TOPIC, "--exit").split() == list(written.values())

@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from disk_cluster import EXT4, WAIT_SECONDS, XFS, await_writes, cases, disk_cluster, long
+from disk_cluster import EXT4, XFS, await_writes, cases, disk_cluster, long
 from steady_clients import LIBRDKAFKA
 from wire import Client
 
@@ -45,7 +45,7 @@ def test_only_a_topic_that_does_not_flush_loses_records(storage):
             survive(cluster, producer, cluster.nodes, DROP)
             cluster.check_acknowledged(producer)
         cluster.elect_preferred_leaders("unflushed")
-        left = Client(cluster.nodes[0].bootstrap, WAIT_SECONDS).read_all("unflushed")
+        left = Client(cluster.nodes[0].bootstrap).read_all("unflushed")
         print(f"{len(left)} of {len(written)} unflushed records are left")
         assert len(left) < len(written)
 

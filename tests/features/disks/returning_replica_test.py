@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from bit_flips import flip_bit
-from disk_cluster import EXT4, PLAIN, WAIT_SECONDS, XFS, cases, disk_cluster, listens, long
+from disk_cluster import EXT4, PLAIN, XFS, cases, disk_cluster, listens, long
 from kafka_process import Kafka, java
 from needs import need_jars
 from steady_clients import LIBRDKAFKA
@@ -41,7 +41,7 @@ def write_all(cluster, victim, loss):
         cluster.restart([victim])
         cluster.elect_preferred_leaders()
     written |= write(cluster, range(RECORDS // 4, RECORDS))
-    wait_until(lambda: loss != JOURNAL or is_journaled(cluster, victim, written), WAIT_SECONDS, "a journal")
+    wait_until(lambda: loss != JOURNAL or is_journaled(cluster, victim, written), "a journal")
     cluster.await_in_sync()
     return written
 
@@ -79,7 +79,7 @@ def check_replicas(cluster, written, library):
     cluster.check_values(written | added, library)
     for partition in range(PARTITIONS):
         wait_for_records(lambda: all(node.batches(partition) == cluster.nodes[0].batches(partition) for node in cluster.brokers),
-                         WAIT_SECONDS, f"identical replicas of partition {partition}")
+                         f"identical replicas of partition {partition}")
 
 
 @pytest.mark.parametrize("loss", [SNAPSHOT, JOURNAL, SEGMENT])
@@ -99,7 +99,7 @@ def test_no_record_is_lost_when_a_faulty_replica_returns_first(storage, library,
         second.disk.recover()
         third.spawn()
         for node in cluster.nodes:
-            node.await_ready(WAIT_SECONDS)
+            node.await_ready()
         check_replicas(cluster, written, library)
 
 
@@ -111,7 +111,7 @@ def test_partitions_stay_offline_until_a_second_eligible_replica_returns(storage
         victim, second, third = cluster.start().brokers
         written = write_all(cluster, victim, loss)
         for node, remaining in ((third, [victim, second]), (second, [victim])):
-            node.stop(WAIT_SECONDS)
+            node.stop()
             cluster.await_partitions(lambda one: len(one.isr) == len(remaining), "a smaller ISR", among=remaining)
         cluster.lose_power([victim])
         lose_records(victim, loss, written)
@@ -130,7 +130,7 @@ def rejection_by(kafka):
     with open(output, "wb") as log, subprocess.Popen(java("kafka.Kafka", kafka.properties()), stdout=log, stderr=log) as process:
         process.expect_exit()
         try:
-            wait_until(lambda: process.poll() is not None or listens(kafka.port), 240, "the exit or the start of Kafka")
+            wait_until(lambda: process.poll() is not None or listens(kafka.port), "the exit or the start of Kafka")
             assert process.poll() not in (None, 0), "Kafka started without the records in the journal"
         finally:
             process.kill()
@@ -150,7 +150,7 @@ def test_kafka_rejects_a_directory_until_its_journal_is_replayed(storage):
         assert "cairn_journal_pending" in rejection_by(kafka), "Kafka's error does not name the journal's marker"
         cluster.restart([node])
         cluster.check_values(written)
-        node.stop(WAIT_SECONDS)
+        node.stop()
         try:
             kafka.start()
             cluster.check_values(written, bootstrap=kafka.bootstrap)

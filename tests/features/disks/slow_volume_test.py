@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from disk_cluster import EXT4, PLAIN, WAIT_SECONDS, await_writes, disk_cluster, long
+from disk_cluster import EXT4, PLAIN, await_writes, disk_cluster, long
 from node_metrics import metric, metrics
 from waiting import wait_until
 
@@ -46,7 +46,7 @@ def test_acknowledged_records_survive_power_losses_among_overlapping_writes(stor
             for _ in range(rounds):
                 slow_down(cluster.nodes, storage)
                 with busy(cluster):
-                    wait_until(lambda: any(map(overlaps, cluster.nodes)), WAIT_SECONDS, "overlapping writes and flush reports")
+                    wait_until(lambda: any(map(overlaps, cluster.nodes)), "overlapping writes and flush reports")
                     await_writes(producer, count=random.randint(5, 15))
                     cluster.lose_power(cluster.nodes, keep=0.5)
                 cluster.restart(cluster.nodes)
@@ -63,7 +63,7 @@ def test_a_follower_that_fetches_and_cannot_flush_holds_back_acknowledgements():
             cluster.create(topic, places=[[leader.id, follower.id]])
         slow_down([follower], PLAIN)
         with busy(cluster), cluster.producing(topic="pair", partitions=1) as producer:
-            wait_until(lambda: overlaps(follower), WAIT_SECONDS, "overlapping writes and flush reports")
+            wait_until(lambda: overlaps(follower), "overlapping writes and flush reports")
             follower.disk.delay_flushes(0.5)
             await_writes(producer, count=3)
             latencies = [record.ended - record.began for record in list(producer.records)[-3:]]
@@ -80,4 +80,4 @@ def test_a_follower_that_returns_under_load_fetches_early_again():
                 follower.kill()
                 slow_down([follower], PLAIN)
                 follower.start()
-                wait_until(lambda: overlaps(follower), 30, "overlapping writes and flush reports")
+                wait_until(lambda: overlaps(follower), "overlapping writes and flush reports")

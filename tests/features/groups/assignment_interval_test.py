@@ -33,7 +33,7 @@ class Consumer(NewerGroup):
         return self.heartbeat(member, 2)
 
     def start(self):
-        wait_until(lambda: self.enter("a").get("assigned") == BOTH, 60, "the first assignment")
+        wait_until(lambda: self.enter("a").get("assigned") == BOTH, "the first assignment")
 
     def state(self):
         return self.describe()[1:4]
@@ -48,7 +48,7 @@ class Share(NewerGroup):
 
     def start(self):
         # With initialized partitions, the first assignment is not empty.
-        wait_until(lambda: self.alter_share_offset(0) == (0, [("t", [(0, 0)])]), 60, "the share coordinator")
+        wait_until(lambda: self.alter_share_offset(0) == (0, [("t", [(0, 0)])]), "the share coordinator")
         assert self.alter_share_offset(0, partition=1) == (0, [("t", [(1, 0)])])
         assert self.enter("a")[4] == ([(BOTH,)],)
 
@@ -70,7 +70,7 @@ class Streams(NewerGroup):
 
     def start(self):
         epoch = self.enter("a")[1]
-        wait_until(lambda: self.beat("a", epoch)[3] == [("0", BOTH)], 60, "the initial rebalance delay")
+        wait_until(lambda: self.beat("a", epoch)[3] == [("0", BOTH)], "the initial rebalance delay")
 
     def state(self):
         return self.streams_describe()[2:5]
@@ -78,7 +78,7 @@ class Streams(NewerGroup):
 
 def outcomes_of(node, await_deferred_assignment):
     """{(kind, case): response}. A state is (name, group epoch, assignment epoch)."""
-    client = Client(node.bootstrap, 60)
+    client = Client(node.bootstrap)
     assert client.create_topic("t", 2) == 0
     coordinator_of(client, "consumer", 0)  # FindCoordinator creates the offsets topic
     groups = [kind(client, kind.__name__.lower()) for kind in (Consumer, Share, Streams)]
@@ -99,5 +99,5 @@ def test_a_second_member_joins_within_the_interval(node):
         with temporary_kafka(**SETTINGS) as kafka:
             return outcomes_of(kafka, lambda group: None)
     on_kafka = kafka_transcript("assignment_interval", record)
-    on_cairn = outcomes_of(node, lambda group: wait_until(lambda: group.state()[0] != "Assigning", 60, "the deferred assignment"))
+    on_cairn = outcomes_of(node, lambda group: wait_until(lambda: group.state()[0] != "Assigning", "the deferred assignment"))
     assert_same_as_kafka(on_cairn, on_kafka, DELIBERATE)

@@ -10,7 +10,7 @@ import pytest
 from cairn_process import CAIRN, GO_CLIENT, PYTHON, ROOT
 from kafka_process import TOOLS, java, tool
 from needs import need_clients, need_jars
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
 CLIENTS = ROOT / "tests/clients"
@@ -37,7 +37,7 @@ class Members:
     def stop(self, kind, protocol):
         process = self.running.pop((kind, protocol))
         process.terminate()
-        assert process.wait(60) in (0, 143), (kind, protocol, process.returncode)
+        assert process.wait(WAIT_SECONDS) in (0, 143), (kind, protocol, process.returncode)
 
     def described(self):
         ended = [member for member, process in self.running.items() if process.poll() is not None]
@@ -52,7 +52,7 @@ class Members:
             owners = [row["member"] for row in group["partitions"] if row["member"]] if group else []
             return (len(owners) == PARTITIONS and len(set(owners)) == len(self.running) and
                     (group["state"], group["type"]) == ("Stable", group_type) and group)
-        group = wait_until(is_stable, 90, f"a stable {group_type} group of {list(self.running)}")
+        group = wait_until(is_stable, f"a stable {group_type} group of {list(self.running)}")
         for partition in range(PARTITIONS):
             value = str(len(self.produced))
             self.cli("produce", "work", "--partition", partition, stdin=value + "\n")
@@ -60,7 +60,7 @@ class Members:
 
         def consumed():
             return {line for file in self.cluster.directory.glob("*.out") for line in file.read_text().split()}
-        wait_for_records(lambda: self.described() and self.produced <= consumed(), 120, "all records")
+        wait_for_records(lambda: self.described() and self.produced <= consumed(), "all records")
         return group
 
 

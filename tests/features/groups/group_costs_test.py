@@ -15,9 +15,9 @@ pytestmark = pytest.mark.cluster(cairn_data_shards=1, offsets_topic_num_partitio
 def test_other_groups_are_served_while_an_expression_is_matched(node, cli):
     """A blocked shard would serve no request between the arrival of the heartbeat and its response."""
     cli("topic", "create", "t", *(f"{'orders.' * 25}{number}" for number in range(500)))
-    other, slow = Group(Client(node.bootstrap, 120), "other"), Group(Client(node.bootstrap, 120), "slow")
+    other, slow = Group(Client(node.bootstrap), "other"), Group(Client(node.bootstrap), "slow")
     coordinator_of(other.client, "other", 0)  # FindCoordinator creates the offsets topic
-    epoch = wait_until(lambda: other.full("a", 0).get("epoch"), 60, "the coordinator")
+    epoch = wait_until(lambda: other.full("a", 0).get("epoch"), "the coordinator")
     regex = "|".join([*(f".*tenant{number}.*" for number in range(300)), r"\pL{1,249}"])
     responses = []
     joining = threading.Thread(target=lambda: responses.append(slow.full("b", 0, topics=[], regex=regex)))

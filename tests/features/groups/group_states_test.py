@@ -132,10 +132,10 @@ SETTINGS = {"offsets.topic.num.partitions": 1, "group.initial.rebalance.delay.ms
 
 def outcomes_of(node):
     """{(state, request): (response, the group afterwards)}, and {(state, None): the group in that state}."""
-    client = Client(node.bootstrap, 60)
+    client = Client(node.bootstrap)
     assert client.create_topic("t", 4) == 0 and client.create_topic("__consumer_offsets") == 0
     first = Group(client, "first")
-    wait_until(lambda: first.full("a", 0).get("assigned") == ALL, 60, "the coordinator and the topic")
+    wait_until(lambda: first.full("a", 0).get("assigned") == ALL, "the coordinator and the topic")
     outcomes = {}
     for state, request in itertools.product(STATES, (None, *REQUESTS)):
         group = Case(client, f"{state}: {request}")
@@ -184,7 +184,6 @@ def compare(node, on_kafka, is_fast):
     assert_same_as_kafka(absent | found, absent | on_kafka, differences(on_kafka, is_fast))
 
 
-@pytest.mark.asan
 @pytest.mark.cluster(**SETTINGS)
 def test_with_the_defaults(node, on_kafka):
     compare(node, on_kafka, is_fast=True)

@@ -41,10 +41,10 @@ def fill_groups(client):
     """One stable group of each type, with one member and an offset."""
     for name, partitions in (("t", 1), ("streams-store-changelog", 1), ("__consumer_offsets", 1)):
         assert client.create_topic(name, partitions) == 0
-    wait_until(lambda: client.produce("t", 0, record_batch([b"x"] * 10))[0] == 0, 30, "the topic")
+    wait_until(lambda: client.produce("t", 0, record_batch([b"x"] * 10))[0] == 0, "the topic")
     consumer, share, streams = groups = [NewerGroup(client, name) for name in ("consumer", "share", "streams")]
     share.learn_topic_id()
-    wait_until(lambda: share.alter_share_offset(4) == (0, [("t", [(0, 0)])]), 60, "the coordinators")
+    wait_until(lambda: share.alter_share_offset(4) == (0, [("t", [(0, 0)])]), "the coordinators")
     share.share_heartbeat("a", 0, ["t"])
     assert consumer.commit("a", consumer.heartbeat("a", 0, [], ["t"], timeout=60_000)["epoch"], 0) == 0
     epoch = streams.streams_heartbeat("a", 0, [], TOPOLOGY, process="p")[1]
@@ -59,7 +59,7 @@ def outputs_of(node, tools):
         status, text = tools.run(name, "--bootstrap-server", node.bootstrap, *words)
         return status, sorted(" ".join(line.split()) for line in re.sub(r"127.0.0.1:\d+", "ADDRESS", text).splitlines())
 
-    consumer, share, streams = fill_groups(Client(node.bootstrap, 60))
+    consumer, share, streams = fill_groups(Client(node.bootstrap))
     outputs = {("with members", command): printed(command) for command in WITH_MEMBERS}
     consumer.heartbeat("a", -1), share.share_heartbeat("a", -1), streams.streams_heartbeat("a", -1)
     return outputs | {("without members", command): printed(command) for command in WITHOUT_MEMBERS}

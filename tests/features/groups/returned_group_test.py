@@ -19,11 +19,11 @@ TIMES = {"min.session.timeout": 1000, "min.heartbeat.interval": 500, "session.ti
 
 
 def groups_at(bootstrap, topic_id=bytes(16)):
-    client = Client(bootstrap, 60)
+    client = Client(bootstrap)
     groups = [Group(client, name) for name in NAMES]
     for group in groups:
         group.topic_id = topic_id
-    wait_until(lambda: groups[0].describe()[0] in (0, 69), 60, "the coordinator")
+    wait_until(lambda: groups[0].describe()[0] in (0, 69), "the coordinator")
     return groups
 
 
@@ -46,13 +46,13 @@ def tools(folder):
                    **{f"group.consumer.{key}.ms": value for key, value in TIMES.items()})
 def test_a_rebalance_continues_on_cairn_and_again_on_kafka(kafka, tools):
     peer = kafka.nodes[0]
-    client = Client(peer.bootstrap, 60)
+    client = Client(peer.bootstrap)
     assert client.create_topic("t", 4) == 0 and client.create_topic("__consumer_offsets") == 0
     moving, mixed, matching, expiring = groups = groups_at(peer.bootstrap)
-    wait_until(lambda: moving.full("a", 0).get("assigned"), 30, "the topic")
+    wait_until(lambda: moving.full("a", 0).get("assigned"), "the topic")
     moving.full("b", 0, instance="i", rack="r"), moving.heartbeat("a", 2)
     mixed.full("a", 0), mixed.join(mixed.join()[3])
-    wait_until(lambda: matching.full("a", 0, topics=[], regex="t.*")["assigned"], 30, "the expression")
+    wait_until(lambda: matching.full("a", 0, topics=[], regex="t.*")["assigned"], "the expression")
     assert expiring.full("a", 0)["epoch"] == 2 and expiring.commit("a", 2, 0) == 0
     on_kafka, topic_id = state_of(groups, tools, peer.bootstrap), moving.topic_id
     peer.stop()
@@ -69,8 +69,8 @@ def test_a_rebalance_continues_on_cairn_and_again_on_kafka(kafka, tools):
         moving.full("c", 0), mixed.full("b", 0), matching.full("b", 0, topics=[], regex=".")
         tools("configs", "--bootstrap-server", peer.bootstrap, "--alter", "--entity-type", "groups", "--entity-name", "expiring",
               "--add-config", "consumer.session.timeout.ms=1000,consumer.heartbeat.interval.ms=500")
-        wait_until(lambda: expiring.full("a", 0)["interval"] == 500, 30, "the group's configuration")
-        wait_until(lambda: expiring.describe()[1] == "Empty", 30, "the expiry of the member")
+        wait_until(lambda: expiring.full("a", 0)["interval"] == 500, "the group's configuration")
+        wait_until(lambda: expiring.describe()[1] == "Empty", "the expiry of the member")
         on_cairn = state_of(groups, tools, peer.bootstrap)
         node.stop()
 

@@ -26,11 +26,10 @@ def set_group_config(node, group, **settings):
     """IncrementalAlterConfigs for the resource type of groups."""
     configs = [(key.replace("_", "."), 0, value) for key, value in settings.items()]
     request, response = ([("b", "s", [("s", "b", "s")])], "b"), ([("h", "s", "b", "s")],)
-    results = NewerGroup(Client(node.bootstrap, 60), group).call(44, 1, request, ([(32, group, configs)], 0), response)
+    results = NewerGroup(Client(node.bootstrap), group).call(44, 1, request, ([(32, group, configs)], 0), response)
     assert results[0][0][0] == 0, results
 
 
-@pytest.mark.asan
 def test_the_command_accepts_releases_resets_and_deletes(node, cli):
     create_jobs(cli, 6)
 
@@ -59,10 +58,10 @@ def test_by_duration_starts_at_the_first_recent_record(node, cli):
     for value, hours in (("old", 3), ("recent", 1), ("new", 0)):
         cli("produce", "t", "--timestamp", int((time.time() - hours * 3600) * 1000), stdin=value + "\n")
     set_group_config(node, "g", share_auto_offset_reset="by_duration:PT2H")
-    group = NewerGroup(Client(node.bootstrap, 60), "g")
+    group = NewerGroup(Client(node.bootstrap), "g")
     group.learn_topic_id()
     coordinator_of(group.client, "g", 0)
-    wait_until(lambda: group.share_heartbeat("a", 0, ["t"])[4] not in (None, ([],)), 30, "the assignment")
+    wait_until(lambda: group.share_heartbeat("a", 0, ["t"])[4] not in (None, ([],)), "the assignment")
     assert group.share_fetch("a", 0, wait=30_000) == (0, [(0, 0, 0, [(1, 2, 1)])])
 
 
@@ -95,8 +94,8 @@ def test_the_only_worker_gets_last_deliveries_one_at_a_time_after_its_crashes(cl
     set_group_config(node, "g", share_delivery_count_limit="3")
 
     def start_worker(name, expected):
-        wait_until(lambda: metric(node, "kafka_server_sharesessioncache_sharepartitionscount") == 0, 60, "the unloading of the partition")
-        worker = NewerGroup(Client(node.bootstrap, 60), "g")
+        wait_until(lambda: metric(node, "kafka_server_sharesessioncache_sharepartitionscount") == 0, "the unloading of the partition")
+        worker = NewerGroup(Client(node.bootstrap), "g")
         worker.learn_topic_id()
         assert worker.share_fetch(name, 0, wait=30_000) == (0, [(0, 0, 0, [expected])])
         return worker
@@ -111,10 +110,10 @@ def test_the_only_worker_gets_last_deliveries_one_at_a_time_after_its_crashes(cl
 def test_a_member_over_its_quota_acquires_nothing(node, cli):
     cli("topic", "create", "t", "--partitions", 1)
     for _ in range(3):
-        assert Client(node.bootstrap, 60).produce("t", 0, record_batch([bytes(100_000)]))[0] == 0
+        assert Client(node.bootstrap).produce("t", 0, record_batch([bytes(100_000)]))[0] == 0
     cli("group", "reset", "g", "--share", "--topic", "t", "--to", "beginning")
     cli("quota", "set", "--client-id", "wire", "consumer_byte_rate=1000")
-    first, second = (NewerGroup(Client(node.bootstrap, 60), "g") for _ in range(2))
+    first, second = (NewerGroup(Client(node.bootstrap), "g") for _ in range(2))
     for member in (first, second):
         member.learn_topic_id()
     assert first.share_fetch("a", 0, wait=30_000) == (0, [(0, 0, 0, [(0, 0, 1)])]), "a fetch returns at least one batch"
@@ -122,7 +121,6 @@ def test_a_member_over_its_quota_acquires_nothing(node, cli):
     assert len(cli("consume", "t", "--share", "g", "--count", 2).splitlines()) == 2, "other clients get the rest"
 
 
-@pytest.mark.asan
 @pytest.mark.cluster(errors_deadletterqueue_auto_create_topics_enable="true")
 def test_rejected_and_exhausted_records_go_to_the_dead_letter_topic(node, cli):
     create_jobs(cli, 2)
@@ -141,14 +139,13 @@ def reject_into_dead_letters(node, cli, batch, count, *topic_settings):
     cli("topic", "create", "dlq.g", "--partitions", 1)
     cli("config", "set", "topic", "dlq.g", "errors.deadletterqueue.group.enable=true", *topic_settings)
     set_group_config(node, "g", errors_deadletterqueue_topic_name="dlq.g", errors_deadletterqueue_copy_record_enable="true")
-    assert Client(node.bootstrap, 60).produce("t", 0, batch)[0] == 0
+    assert Client(node.bootstrap).produce("t", 0, batch)[0] == 0
     cli("consume", "t", "--share", "g", "--count", count, "--ack", "reject")
-    client = Client(node.bootstrap, 60)
-    wait_for_records(lambda: client.latest_offset("dlq.g") == count, 30, "the dead letters")
+    client = Client(node.bootstrap)
+    wait_for_records(lambda: client.latest_offset("dlq.g") == count, "the dead letters")
     return cli("consume", "dlq.g", "--count", count).splitlines()
 
 
-@pytest.mark.asan
 def test_dead_letters_are_batched_within_the_limit_of_their_topic(node, cli):
     values = [f"{i:01000}" for i in range(400)]
     batch = record_batch([value.encode() for value in values])
@@ -160,13 +157,12 @@ def test_a_dead_letter_that_is_too_large_has_no_value(node, cli):
     assert reject_into_dead_letters(node, cli, batch, 3) == ["before", "", "after"]
 
 
-@pytest.mark.asan
 @pytest.mark.cluster(group_share_record_lock_duration_ms=AN_HOUR_MS, group_share_max_record_lock_duration_ms=AN_HOUR_MS)
 def test_a_closed_connection_releases_its_records_at_once(node, cli):
     """The locks do not expire during the test."""
     create_jobs(cli, 5)
     cli("group", "reset", "g", "--share", "--topic", "t", "--to", "beginning")
-    first, second = (NewerGroup(Client(node.bootstrap, 60), "g") for _ in range(2))
+    first, second = (NewerGroup(Client(node.bootstrap), "g") for _ in range(2))
     for member in (first, second):
         member.learn_topic_id()
     assert first.share_fetch("a", 0, wait=30_000) == (0, [(0, 0, 0, [(0, 4, 1)])])
@@ -174,7 +170,6 @@ def test_a_closed_connection_releases_its_records_at_once(node, cli):
     assert second.share_fetch("b", 0, wait=30_000)[1][0][3][0][::2] == (0, 2)
 
 
-@pytest.mark.asan
 @pytest.mark.cluster(start=False, authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                      allow_everyone_if_no_acl_found="true")
 def test_share_and_streams_requests_need_kafkas_permissions(node, cli, folder):
@@ -182,7 +177,7 @@ def test_share_and_streams_requests_need_kafkas_permissions(node, cli, folder):
     node.start()
     create_jobs(cli, 5)
     cli("group", "reset", "g", "--share", "--topic", "t", "--to", "beginning")
-    group, closed, streams = (NewerGroup(Client(node.bootstrap, 60), name) for name in ("g", "closed", "s"))
+    group, closed, streams = (NewerGroup(Client(node.bootstrap), name) for name in ("g", "closed", "s"))
     group.learn_topic_id()
     assert group.share_fetch("a", 0, wait=30_000)[1][0][3] == [(0, 4, 1)]
     anonymous = "User:ANONYMOUS"
@@ -191,7 +186,7 @@ def test_share_and_streams_requests_need_kafkas_permissions(node, cli, folder):
     # CreateAcls: deny the group, and allow only DESCRIBE on the topics and on the cluster.
     body = ([("b", "s", "b", "s", "s", "b", "b")],)
     assert group.call(30, 2, body, (acls,), ([("h", "m")],)) == ([(0,)] * len(acls),)
-    wait_until(lambda: closed.share_heartbeat("a", 0, ["t"])[0] == 30, 30, "the ACLs")
+    wait_until(lambda: closed.share_heartbeat("a", 0, ["t"])[0] == 30, "the ACLs")
     assert closed.share_fetch("a", 0)[0] == closed.share_describe()[0] == closed.alter_share_offset(0)[0] == 30
     assert closed.delete_share_offsets()[0] == closed.share_offsets()[1] == closed.streams_describe()[0] == 30
     assert group.share_fetch("a", 1, [(0, 4, [ACCEPT])]) == (0, [(0, 29, 29, [])]), "an open session does not keep the permission"
@@ -204,4 +199,4 @@ def test_share_and_streams_requests_need_kafkas_permissions(node, cli, folder):
         events = map(json.loads, (folder / "audit.jsonl").read_text().splitlines())
         return {(event["event"], event["api"]) for event in events}
     expected = {("denied", "ShareGroupHeartbeat"), ("denied", "ShareFetch"), ("administration", "AlterShareGroupOffsets")}
-    wait_for_records(lambda: expected <= audited(), 30, "the audit log")
+    wait_for_records(lambda: expected <= audited(), "the audit log")

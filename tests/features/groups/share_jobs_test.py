@@ -52,12 +52,12 @@ def test_slow_jobs_run_once(server):
             for number in range(5):
                 for partition in range(3):
                     add_batch(cli, partition, [f"quick-{partition}-{number} 0"])
-                wait_for_records(lambda number=number: len(workers.done) == 3 * (number + 1), 120, "the quick jobs")
+                wait_for_records(lambda number=number: len(workers.done) == 3 * (number + 1), "the quick jobs")
                 time.sleep(1)
             for number in range(3):
                 for partition in range(3):
                     add_batch(cli, partition, [f"slow-{partition}-{number} 5000"])
-            wait_for_records(lambda: len(workers.done) == 24, 120, "the end of all jobs")
+            wait_for_records(lambda: len(workers.done) == 24, "the end of all jobs")
         assert {count for job, count in workers.started.items() if "slow" in job} == {1}, workers.started
 
 
@@ -72,7 +72,7 @@ def test_a_job_that_crashes_its_worker_takes_no_other_job_with_it(server):
         for partition, batch in enumerate(jobs):
             add_batch(cli, partition, batch)
         with ShareWorkers(cluster.directory, cluster.bootstrap, "g", "jobs", processes=size) as workers:
-            wait_for_records(lambda: good <= workers.done.keys() and workers.started["crash"] > 0, 240, "the end of all good jobs")
+            wait_for_records(lambda: good <= workers.done.keys() and workers.started["crash"] > 0, "the end of all good jobs")
         assert workers.started["crash"] <= 5
 
 
@@ -82,11 +82,11 @@ def test_a_large_batch_is_sent_once(cluster, node):
     create_queue(cluster.start(), 1)
     batches = [record_batch([f"{batch}-{i} 0 {'x' * 90}".encode() for i in range(9000)]) for batch in range(4)]
     for batch in batches:
-        assert Client(node.bootstrap, 60).produce("jobs", 0, batch)[0] == 0
+        assert Client(node.bootstrap).produce("jobs", 0, batch)[0] == 0
     with ShareWorkers(cluster.directory, cluster.bootstrap, "g", "jobs", threads=4, max_poll_records=20) as workers:
-        wait_for_records(lambda: len(workers.done) == 36_000, 120, "the end of all jobs")
+        wait_for_records(lambda: len(workers.done) == 36_000, "the end of all jobs")
         # A scrape reads the oldest unfinished batch, for the lag in seconds.
-        group = NewerGroup(Client(node.bootstrap, 60), "g", "jobs")
-        wait_until(lambda: group.share_offsets()[0][0][1][0][1] == 36_000, 60, "the last acknowledgement")
+        group = NewerGroup(Client(node.bootstrap), "g", "jobs")
+        wait_until(lambda: group.share_offsets()[0][0][1][0][1] == 36_000, "the last acknowledgement")
     assert workers.started.total() == 36_000
     assert metric(node, "kafka_server_brokertopicmetrics_bytesout_total") == sum(map(len, batches))

@@ -11,7 +11,7 @@ import pytest
 from cairn_process import CAIRN, GO_CLIENT, PYTHON, ROOT
 from kafka_process import TOOLS, java, tool
 from needs import need_clients, need_jars
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
 CLIENTS = ROOT / "tests/clients"
@@ -56,8 +56,8 @@ class Workload:
         return counts
 
     def expect_all(self):
-        wait_for_records(lambda: self.described("workers") and self.jobs <= set().union(*map(self.printed, WORKERS)), 120, "all jobs")
-        wait_for_records(lambda: self.described("counter") and self.counts() == self.words, 120, "exact counts")
+        wait_for_records(lambda: self.described("workers") and self.jobs <= set().union(*map(self.printed, WORKERS)), "all jobs")
+        wait_for_records(lambda: self.described("counter") and self.counts() == self.words, "exact counts")
 
 
 @pytest.fixture
@@ -83,7 +83,7 @@ def test_share_consumers_and_kafka_streams_survive_the_kill_of_each_node(cluster
     work.start("cairn", [CAIRN, "-b", cluster.bootstrap, "consume", "jobs", "--share", "workers"])
     for name in ("first", "second"):
         work.start(name, java(CLIENTS / "kafka/WordCount.java", cluster.bootstrap, cluster.directory / name))
-    wait_until(lambda: work.is_stable("workers", len(WORKERS)) and work.is_stable("counter", 2), 120, "all members")
+    wait_until(lambda: work.is_stable("workers", len(WORKERS)) and work.is_stable("counter", 2), "all members")
     work.produce()
     work.expect_all()
     for node in cluster.nodes:
@@ -94,11 +94,11 @@ def test_share_consumers_and_kafka_streams_survive_the_kill_of_each_node(cluster
         node.start()
         cli("cluster", "health", "--wait", "60")
     before = {name: work.printed(name) for name in WORKERS}
-    wait_for_records(lambda: work.produce() or all(work.printed(name) > before[name] for name in WORKERS), 120, "jobs for every member")
+    wait_for_records(lambda: work.produce() or all(work.printed(name) > before[name] for name in WORKERS), "jobs for every member")
     work.produce()
     work.processes["second"].terminate()
-    work.processes.pop("second").wait(90)
+    work.processes.pop("second").wait(WAIT_SECONDS)
     work.expect_all()
-    wait_for_records(lambda: [row["lag"] for row in work.described("workers")["partitions"]] == [0] * 3, 60, "no lag")
+    wait_for_records(lambda: [row["lag"] for row in work.described("workers")["partitions"]] == [0] * 3, "no lag")
     listed = tool("groups", "--bootstrap-server", cluster.bootstrap, "--list").split()
     assert sorted(listed[3:]) == sorted(["counter", "Streams", "streams", "workers", "Share", "share"]), listed

@@ -143,14 +143,14 @@ SETTINGS = {"offsets.topic.num.partitions": 1, "share.coordinator.state.topic.nu
 
 def outcomes_of(node):
     """{(kind, state, request): (response, the group afterwards)}, and {(kind, state, None): the group in that state}."""
-    client = Client(node.bootstrap, 60)
+    client = Client(node.bootstrap)
     for name, partitions in (("t", 2), ("u", 3), ("log", 2), ("s", 1), ("__consumer_offsets", 1)):
         assert client.create_topic(name, partitions) == 0
     first = Case(client, "first", "s")
     for _ in range(3):
-        wait_until(lambda: client.produce("s", 0, record_batch([b"x"] * 10))[0] == 0, 30, "the topic")
+        wait_until(lambda: client.produce("s", 0, record_batch([b"x"] * 10))[0] == 0, "the topic")
     first.learn_topic_id()
-    wait_until(lambda: first.alter_share_offset(0) == (0, [("s", [(0, 0)])]), 60, "the coordinators")
+    wait_until(lambda: first.alter_share_offset(0) == (0, [("s", [(0, 0)])]), "the coordinators")
     outcomes = {}
     for kind, state, request in CASES:
         group = Case(client, f"{kind}, {state}: {request}", "t" if kind == "streams" else "s")
@@ -210,7 +210,6 @@ def differences_of_fairness(on_kafka):
     return {case: tuple((response, on_kafka[case][1]) for response in both) for case, both in responses.items()}
 
 
-@pytest.mark.asan
 @pytest.mark.cluster(**SETTINGS)
 def test_with_the_defaults(node, on_kafka):
     assert_same_as_kafka(outcomes_of(node), on_kafka, deliberate_differences())

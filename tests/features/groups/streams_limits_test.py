@@ -18,7 +18,7 @@ def test_a_group_has_at_most_100000_tasks(cli):
     def join(subtopologies):
         return group.streams_heartbeat("a", 0, [], [(str(n), ["t"], [], [], [], [], []) for n in range(subtopologies)], process="a")[0]
     assert join(1001) == STREAMS_INVALID_TOPOLOGY
-    wait_until(lambda: join(1000) == 0, 30, "the join")
+    wait_until(lambda: join(1000) == 0, "the join")
 
 
 @pytest.mark.parametrize("server", ["cluster", pytest.param("kafka", marks=pytest.mark.with_clients)])

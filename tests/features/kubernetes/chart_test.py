@@ -11,6 +11,7 @@ import yaml
 from cairn_process import CACHE, CAIRND, ROOT, run
 from kubernetes_cluster import CHART
 from needs import skip
+from waiting import WAIT_SECONDS
 
 pytestmark = pytest.mark.with_clients
 SECURED = {"tls": {"enabled": True, "issuerRef": {"name": "internal"}}, "auth": {"enabled": True, "existingSecret": "passwords"}}
@@ -39,7 +40,8 @@ def program(name):
 
 
 def helm(*words, values):
-    return subprocess.run([program("helm"), *words, "--values", "-"], input=json.dumps(values), capture_output=True, text=True, timeout=120)
+    return subprocess.run([program("helm"), *words, "--values", "-"], input=json.dumps(values), capture_output=True, text=True,
+                          timeout=WAIT_SECONDS)
 
 
 def render(values=None, name="cairn", chart=CHART):

@@ -10,7 +10,7 @@ import time
 import uuid
 
 from cairn_process import ROOT, run
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 CHART = ROOT / "packaging/helm/cairn"
 KUBE = pathlib.Path(__file__).with_name("kube")
@@ -23,7 +23,7 @@ def image_name(name):
 
 def await_state(condition, what):
     """Each look is a request to the API server, so they are a second apart."""
-    return wait_until(lambda: condition() or time.sleep(1), SECONDS, what)
+    return wait_until(lambda: condition() or time.sleep(1), what, SECONDS)
 
 
 class Kubernetes:
@@ -125,7 +125,7 @@ class Nodes:
                         "deletionTimestamp" not in pod["metadata"] and
                         any(one["ready"] for one in pod["status"].get("containerStatuses", [])) for pod in pods))
         await_state(is_ready, f"the readiness of {self.name}")
-        self.cairn("cluster", "health", "--wait", 120)
+        self.cairn("cluster", "health", "--wait", WAIT_SECONDS)
 
     def refresh_volumes(self):
         """A change of a pod makes the kubelet update its Secrets and ConfigMaps at once."""

@@ -60,8 +60,8 @@ class Load(contextlib.ExitStack):
         """Waits until each partition has acknowledged a record that was sent after all those reported so far."""
         for producer in self.producers:
             since = max((record.ended for record in list(producer.records)), default=0)
-            wait_for_records(lambda producer=producer, since=since: producer.has_written(since, 40) or time.sleep(0.5), 300,
-                             f"an acknowledgement for {producer.library}")
+            wait_for_records(lambda producer=producer, since=since: producer.has_written(since, 40) or time.sleep(0.5),
+                             f"an acknowledgement for {producer.library}", 300)
 
     @contextlib.contextmanager
     def during(self, what, longest_wait=None):

@@ -42,7 +42,7 @@ def await_blockers(cluster, codes):
         code, report = cluster.check("--accept-downtime")
         found[:] = blockers_in(report)
         return code == (BLOCKED if codes else SAFE) and [code for code, _ in found] == codes
-    wait_until(has_them, 120, f"the blockers {codes} (last: {found})")
+    wait_until(has_them, f"the blockers {codes} (last: {found})")
     return " ".join(message for _, message in found)
 
 
@@ -109,10 +109,10 @@ def migrate_from_zookeeper(cluster, port):
     broker.settings["broker.id"] = broker.id
     broker.start()
     meta = broker.directory / "data/meta.properties"
-    wait_until(lambda: meta.exists() and "cluster.id" in meta.read_text(), 120, f"the cluster ID from ZooKeeper at port {port}")
+    wait_until(lambda: meta.exists() and "cluster.id" in meta.read_text(), f"the cluster ID from ZooKeeper at port {port}")
     controller.format(cluster_id=meta.read_text().partition("cluster.id=")[2].split()[0])
     controller.start()
-    wait_until(lambda: "Completed migration of metadata" in controller.logged("kafka"), 120, "the copy of the metadata")
+    wait_until(lambda: "Completed migration of metadata" in controller.logged("kafka"), "the copy of the metadata")
     broker.stop()
     broker.settings = in_kraft
     broker.start()

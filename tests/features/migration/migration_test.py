@@ -17,7 +17,7 @@ from kafka_process import BEFORE, VERSION, java
 from mixed_cluster import BLOCKED, COMPLETE, DEDICATED, SAFE, MixedCluster
 from needs import need_clients
 from protection import PASSWORD
-from waiting import TimedOut, eventually, wait_until
+from waiting import WAIT_SECONDS, TimedOut, eventually, wait_until
 from wire import API_VERSIONS, Client
 
 LOAD = ROOT / "tests/clients/kafka/MigrationLoad.java"
@@ -75,7 +75,8 @@ class Migration:
     def settle(self, step):
         """Afterwards each node leads some partitions and coordinates some groups."""
         self.cluster.await_health()
-        subprocess.run(self.cluster.command("cluster", "elect", "preferred", "--all"), capture_output=True, timeout=120, check=False)
+        subprocess.run(self.cluster.command("cluster", "elect", "preferred", "--all"), capture_output=True, timeout=WAIT_SECONDS,
+                       check=False)
         self.expect_progress(step)
 
     def fail_active_controller(self):
@@ -108,7 +109,7 @@ class Migration:
     def migrate(self, target, while_mixed):
         """Calls `while_mixed(self, target)` when one voter runs Kafka."""
         cluster = self.cluster
-        while (checked := cluster.check("--to", target, "--wait", 120))[0] != COMPLETE:
+        while (checked := cluster.check("--to", target, "--wait", WAIT_SECONDS))[0] != COMPLETE:
             assert checked[0] == SAFE, checked
             node = cluster.nodes[checked[1]["next"] - 1]
             node.stop()
@@ -157,7 +158,7 @@ def expect_quiet_kafka_logs(cluster):
     if cluster.is_secure:
         with contextlib.suppress(OSError, AssertionError):
             Client(cluster.nodes[0].bootstrap).call(API_VERSIONS, 0, b"")
-        wait_until(lambda: PLAIN_TEXT in cluster.nodes[0].logged("kafka"), 30, "the log line for a request in plain text")
+        wait_until(lambda: PLAIN_TEXT in cluster.nodes[0].logged("kafka"), "the log line for a request in plain text")
 
 
 def expect_wrong_credentials_to_block(cluster):
@@ -179,7 +180,7 @@ def migrate_there_and_back(cluster, partitions, while_mixed, stack):
     migration = Migration(cluster, partitions, stack)
     migration.settle("started")
     features = cluster.cairn("feature", "list", "--json")
-    code, report = cluster.check("--to", "kafka", "--wait", 120)
+    code, report = cluster.check("--to", "kafka", "--wait", WAIT_SECONDS)
     assert code != BLOCKED and report["quorum"] == ("dynamic" if cluster.dynamic else "static"), report
     if cluster.is_secure:
         expect_wrong_credentials_to_block(cluster)

@@ -43,7 +43,7 @@ class SimulatedKafka:
 
     def start(self, after_clean_stop=False):
         self.listener = socket.create_server(("127.0.0.1", self.port))  # the controller fences a broker whose port is closed
-        self.client = Client(f"127.0.0.1:{self.controller.controller_port}", 60)
+        self.client = Client(f"127.0.0.1:{self.controller.controller_port}")
         layout = ("i", "s", "u", [("s", "s", "H", "h")], [("s", "h", "h")], "s", "b", ["u"], "q")
         values = (self.id, cluster_id(self.controller), uuid.uuid4().bytes, [("PLAINTEXT", "127.0.0.1", self.port, 0)], KAFKAS_FEATURES,
                   None, 0, [self.directory_id], self.epoch if after_clean_stop else -1)
@@ -52,7 +52,7 @@ class SimulatedKafka:
             error, self.epoch = self.call(BROKER_REGISTRATION, 4, layout, values, ("h", "q"))
             assert error in (0, DUPLICATE_BROKER_REGISTRATION), error
             return error == 0
-        wait_until(register, 60, f"the registration of broker {self.id}")
+        wait_until(register, f"the registration of broker {self.id}")
         assert not self.heartbeat()
 
     def heartbeat(self, want_fence=False):
@@ -80,7 +80,7 @@ def kafka_broker(folder, node_id, controller):
 
 def state(broker):
     """(leader, ISR) as this broker knows them."""
-    leader, isr = Client(broker.bootstrap, 60).partitions("pair")[0]
+    leader, isr = Client(broker.bootstrap).partitions("pair")[0]
     return leader, sorted(isr)
 
 
@@ -89,7 +89,7 @@ def create_pair(node, configs):
     replicas = array([struct.pack(">i", 0) + array([struct.pack(">i", 2), struct.pack(">i", 3)])])
     pairs = array([string(key) + string(value) for key, value in {"min.insync.replicas": "2", **configs}.items()])
     topic = string("pair") + struct.pack(">ih", -1, -1) + replicas + pairs
-    response = Client(node.bootstrap, 60).call(CREATE_TOPICS, 2, array([topic]) + struct.pack(">ib", 60_000, 0))
+    response = Client(node.bootstrap).call(CREATE_TOPICS, 2, array([topic]) + struct.pack(">ib", 60_000, 0))
     response.take(8), response.string()
     assert response.number("h") == 0, response.string()
 
@@ -98,12 +98,12 @@ def lose_the_leaders_tail(leader, follower):
     for broker in (leader, follower):
         broker.start()
     Cli(leader.bootstrap)("topic", "create", "pair", "--assign", "2,3", "--config", "min.insync.replicas=2")
-    client = Client(leader.bootstrap, 60)
-    wait_until(lambda: client.latest_offset("pair") == 0, 60, "the first election")
+    client = Client(leader.bootstrap)
+    wait_until(lambda: client.latest_offset("pair") == 0, "the first election")
     for first in range(0, len(VALUES), 10):
         assert client.produce("pair", 0, record_batch(VALUES[first:first + 10])) == (0, first)
     follower.stop()
-    wait_until(lambda: state(leader) == (2, [2]), 60, "the follower's removal from the ISR")
+    wait_until(lambda: state(leader) == (2, [2]), "the follower's removal from the ISR")
     leader.kill()
     with open(next((leader.directory / "data/pair-0").glob("*.log")), "r+b") as segment:
         segment.truncate(segment.seek(0, 2) // 2)
@@ -112,9 +112,9 @@ def lose_the_leaders_tail(leader, follower):
     time.sleep(3)  # time for an election that must not happen
     alone = state(leader)
     follower.start()
-    wait_until(lambda: state(follower)[1] == [2, 3], 60, "a full ISR")
+    wait_until(lambda: state(follower)[1] == [2, 3], "a full ISR")
     elected = leader if state(follower)[0] == 2 else follower
-    values = [value for _, value in Client(elected.bootstrap, 60).read_all("pair")]
+    values = [value for _, value in Client(elected.bootstrap).read_all("pair")]
     print(f"leader and ISR with the truncated replica alone: {alone}; {len(values)} of {len(VALUES)} records remain")
     assert values == VALUES and alone[0] == NO_LEADER
 
@@ -127,15 +127,15 @@ def test_the_last_kafka_replica_is_elected_only_after_a_clean_stop(node, configs
     leader, follower = SimulatedKafka(2, node), SimulatedKafka(3, node)
     leader.start(), follower.start()
     create_pair(node, configs)
-    wait_until(lambda: state(node) == (2, [2, 3]), 60, "the first election")
+    wait_until(lambda: state(node) == (2, [2, 3]), "the first election")
     follower.stop()
-    wait_until(lambda: state(node) == (2, [2]), 60, "the follower's removal from the ISR")
+    wait_until(lambda: state(node) == (2, [2]), "the follower's removal from the ISR")
     leader.stop()
-    wait_until(lambda: state(node)[0] == NO_LEADER, 60, "the loss of the leader")
+    wait_until(lambda: state(node)[0] == NO_LEADER, "the loss of the leader")
 
     leader.start(after_clean_stop=is_clean)
     follower.start(after_clean_stop=True)
-    wait_until(lambda: state(node)[0] != NO_LEADER, 60, "an election")
+    wait_until(lambda: state(node)[0] != NO_LEADER, "an election")
     assert state(node) == (elected, [elected])
 
 
@@ -168,8 +168,8 @@ def test_cairn_on_a_slow_volume_follows_and_leads_kafka(node, folder):
         disk.set(sync_delay_us=20_000)
         for topic, leader, replicas in (("led", node, "1,2"), ("followed", kafka, "2,1")):
             Cli(node.bootstrap)("--timeout", 60, "topic", "create", topic, "--assign", replicas, "--config", "min.insync.replicas=2")
-            client = Client(leader.bootstrap, 60)
-            wait_until(lambda: client.latest_offset(topic) == 0, 60, "the first election")
+            client = Client(leader.bootstrap)
+            wait_until(lambda: client.latest_offset(topic) == 0, "the first election")
             for offset, value in enumerate(VALUES[:150]):
                 began = time.monotonic()
                 assert client.produce(topic, 0, record_batch([value])) == (0, offset)

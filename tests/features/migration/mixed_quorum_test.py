@@ -13,7 +13,7 @@ from kafka_process import Kafka, tool
 from mixed_cluster import BLOCKED, MixedCluster, MixedNode
 from needs import need_jars
 from protection import running
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 
 @pytest.mark.with_clients
@@ -32,7 +32,7 @@ def test_a_node_that_cannot_join_is_found_by_the_check_and_changes_nothing(folde
     def files():
         return {file: (file.stat().st_mtime_ns, file.stat().st_size) for file in (folder / "data").rglob("*")}
     before = files()
-    done = subprocess.run([CAIRND, "--config", node.properties()], capture_output=True, text=True, timeout=60, check=False)
+    done = subprocess.run([CAIRND, "--config", node.properties()], capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
     last = done.stderr.splitlines()[-1]
     assert done.returncode == 1 and "ssl.provider" in last and "--delete-config" in last, done.stderr
     assert files() == before
@@ -45,7 +45,7 @@ def move_controller(cluster, node):
     node.settings["listeners"] = f"PLAINTEXT://{node.bootstrap},CONTROLLER://127.0.0.1:{node.controller_port}"
     node.start(node.kind)
     words = ("kafka-metadata-quorum", "--bootstrap-server", cluster.bootstrap, "describe", "--status")
-    wait_until(lambda: f":{node.controller_port}" in run(CAIRN, *words, check=False) or time.sleep(1), 90, "the voter update")
+    wait_until(lambda: f":{node.controller_port}" in run(CAIRN, *words, check=False) or time.sleep(1), "the voter update")
     cluster.await_health()
 
 
@@ -68,7 +68,7 @@ def add_and_remove_controller(cluster, active):
     active.stop()  # a leader lists a stopped observer for five minutes
     active.start("kafka")
     wait_until(lambda: [one["code"] for one in cluster.check()[1].get("findings", []) if one["severity"] == "blocker"]
-               == ["departed-controller"] or time.sleep(1), 120, "the finding")
+               == ["departed-controller"] or time.sleep(1), "the finding")
     tool("cluster", "unregister-controller", "--bootstrap-server", cluster.brokers[0].bootstrap, "--id", node.id)
 
 
@@ -82,7 +82,7 @@ def test_voters_of_both_kinds_report_to_a_leader_of_the_other_kind(folder):
         cluster.make_active("kafka")
         upgrade = cluster.command("feature", "upgrade", "kraft.version=1")
         wait_until(lambda: subprocess.run(upgrade, capture_output=True, check=False).returncode == 0 or time.sleep(1),
-                   30, "kraft.version 1")
+                   "kraft.version 1")
         cluster.dynamic = True
         for node in cluster.nodes:
             del node.settings["controller.quorum.voters"]

@@ -21,7 +21,7 @@ from cairn_process import CAIRN, PYTHON, ROOT, Cairn, free_port, run
 from kafka_process import BEFORE, TOOLS, VERSION, Kafka, Toolbox, java
 from log_files import batches_of
 from needs import need_clients, need_jars
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 LEVEL = {BEFORE: "4.3-IV0", VERSION: "4.4-IV2"}
 ELR = "eligible.leader.replicas.version"
@@ -61,7 +61,7 @@ class Journey:
         self.lap, seconds = time.monotonic(), time.monotonic() - self.lap
         print(f"{self.kraft_version}: {seconds:5.1f} s {text}\n", end="", flush=True)
 
-    def client(self, step, seconds=240):
+    def client(self, step, seconds=WAIT_SECONDS):
         said = run(PYTHON, ROOT / "tests/clients/python/takeover.py", step, self.kafka.bootstrap, self.directory / "state.json",
                    seconds=seconds).strip()
         self.say(f"{step}: {said or 'done'}")
@@ -126,7 +126,7 @@ class Journey:
 
     def raw_produce(self, sequence):
         """A batch of three of our producer: (error, base offset)."""
-        client = wire.Client(self.kafka.bootstrap, 60)
+        client = wire.Client(self.kafka.bootstrap)
         batch = wire.record_batch([b"raw %d" % (sequence + i) for i in range(3)], self.began + sequence,
                                   (*self.producer, sequence))
         try:
@@ -135,7 +135,7 @@ class Journey:
             client.close()
 
     def begin_producer(self):
-        client = wire.Client(self.kafka.bootstrap, 60)
+        client = wire.Client(self.kafka.bootstrap)
         answer = client.call(wire.INIT_PRODUCER_ID, 0, wire.string(None) + struct.pack(">i", 60000))
         answer.take(4)
         assert answer.number("h") == 0
@@ -203,7 +203,7 @@ class Journey:
         self.begin_producer()
         self.secure()
         self.client("leave_open")
-        share.wait(120)
+        share.wait(WAIT_SECONDS)
         self.kafka.stop()
         self.plant_old_formats()
         self.kafka.start()
@@ -233,7 +233,7 @@ class Journey:
         self.go_on_producing()
         self.client("work")
         for compacted in ("t-compact-", SHARED):
-            wait_until(lambda: f"cleaned: partition={compacted}" in self.cairn.log.read_text(), 60, f"{compacted} cleaned")
+            wait_until(lambda: f"cleaned: partition={compacted}" in self.cairn.log.read_text(), f"{compacted} cleaned")
         self.client("remember")
         self.cairn.stop()
         assert self.group_records() == groups, "the records of idle groups changed"

@@ -10,6 +10,7 @@ from cairn_process import Cairn
 from command_line import Cli
 from protection import running
 from tiering_kafka import REMEDIED, TIERED, TOPICS, VALUES, apply_remedies, tiered_cluster
+from waiting import WAIT_SECONDS
 
 pytestmark = pytest.mark.cluster(start=False, log_retention_ms=-1)
 
@@ -24,7 +25,7 @@ def contents(directory):
 
 def expect_rejection(node):
     before = contents(node.directory / "data")
-    done = subprocess.run(node.command(), capture_output=True, text=True, timeout=60, check=False)
+    done = subprocess.run(node.command(), capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
     assert done.returncode == 1 and ", ".join(sorted(TOPICS)) in done.stderr, done.stderr
     assert "Start Kafka" in done.stderr and "remote.log.delete.on.disable=true" in done.stderr, done.stderr
     after = contents(node.directory / "data")
@@ -37,7 +38,6 @@ def expect_copied_and_local_records(node):
     assert 0 < len(local) < len(VALUES) and local == VALUES[-len(local):], len(local)
 
 
-@pytest.mark.asan
 @pytest.mark.parametrize("settings", [{}, {"remote.log.storage.system.enable": "true"}], ids=["without the key", "with the key"])
 def test_a_stored_directory_with_tiered_topics_is_rejected_and_unchanged(node, settings):
     unpack(TIERED, node.directory)

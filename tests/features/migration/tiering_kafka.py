@@ -31,13 +31,13 @@ def create_broker(folder, node_id, **overrides):
 
 
 def fill_tiered_topics(peer):
-    client = Client(peer.bootstrap, 60)
+    client = Client(peer.bootstrap)
     for topic in TOPICS:
         assert client.create_topic(topic, remote_storage_enable="true", segment_bytes=1 << 20, local_retention_bytes=1) == 0
-        wait_until(lambda: client.latest_offset(topic) == 0, 60, f"a leader for {topic}")
+        wait_until(lambda: client.latest_offset(topic) == 0, f"a leader for {topic}")
         for first in range(0, len(VALUES), 100):
             assert client.produce(topic, 0, record_batch(VALUES[first:first + 100])) == (0, first)
-    wait_until(lambda: not any((peer.directory / f"data/{topic}-0/{0:020}.log").exists() for topic in TOPICS), 120,
+    wait_until(lambda: not any((peer.directory / f"data/{topic}-0/{0:020}.log").exists() for topic in TOPICS),
                "the deletion of the first local segments")
 
 
@@ -51,7 +51,7 @@ def apply_remedies(peer, other):
     other.format()
     other.start()
     cli("cluster", "reassign", "--topic", "moved", "--brokers", "2")
-    wait_until(lambda: Client(peer.bootstrap).partitions("moved")[0] == (2, [2]), 120, "the reassignment")
+    wait_until(lambda: Client(peer.bootstrap).partitions("moved")[0] == (2, [2]), "the reassignment")
 
 
 @contextlib.contextmanager

@@ -8,6 +8,7 @@ import pytest
 
 from cairn_process import ROOT, run
 from needs import skip
+from waiting import WAIT_SECONDS
 
 
 class Clone:
@@ -25,7 +26,7 @@ class Clone:
     def script(self, name, *words, **variables):
         omitted = ("CAIRN_LINT_BASE", "CAIRN_FIRST_SEED", "CAIRN_SEED")
         environment = {name: value for name, value in os.environ.items() if name not in omitted} | variables
-        return subprocess.run([self.path / "scripts" / name, *words], env=environment, capture_output=True, text=True, timeout=120,
+        return subprocess.run([self.path / "scripts" / name, *words], env=environment, capture_output=True, text=True, timeout=WAIT_SECONDS,
                               check=False)
 
 

@@ -12,6 +12,7 @@ import pytest
 
 from cairn_process import BUILD, ROOT
 from cmake_projects import cached
+from waiting import WAIT_SECONDS
 
 pytestmark = pytest.mark.seconds(200)
 
@@ -317,7 +318,7 @@ def with_table(page: str) -> str:
     return re.sub(r"\| Guard \|.*?\n\n", lambda _: table + "\n", page, count=1, flags=re.S)
 
 
-def run(program: pathlib.Path, tests: str, guard: str | None, seconds: float = 120) -> subprocess.CompletedProcess:
+def run(program: pathlib.Path, tests: str, guard: str | None, seconds: float = WAIT_SECONDS) -> subprocess.CompletedProcess:
     environment = {**os.environ, "CAIRN_MUTANT": guard} if guard else os.environ
     return subprocess.run([program, f"--gtest_filter={tests}", "--gtest_brief=1"], env=environment,
                           capture_output=True, text=True, timeout=seconds, check=False)

@@ -11,13 +11,14 @@ import pytest
 
 import transcripts
 from cairn_process import ROOT, run
+from waiting import WAIT_SECONDS
 
 IMPORTS = "import os, pathlib, signal, subprocess, threading, needs\nfrom waiting import *\nfrom cairn_process import CAIRN\n"
-AWAIT_EXIT = "wait_until(lambda: node.process.poll() is not None, 60, 'the exit')"
-TIME_OUT = "wait_until(lambda: False, 0, 'a leader')"
+AWAIT_EXIT = "wait_until(lambda: node.process.poll() is not None, 'the exit')"
+TIME_OUT = "wait_until(lambda: False, 'a leader', 0)"
 FINAL = {
     "an assertion": "assert False",
-    "records that do not arrive": "wait_for_records(lambda: False, 0, 'the last record')",
+    "records that do not arrive": "wait_for_records(lambda: False, 'the last record', 0)",
     "a node that is killed by another process": f"os.kill(node.process.pid, signal.SIGKILL)\n{AWAIT_EXIT}",
     "a node that exits with 0": f"os.kill(node.process.pid, signal.SIGTERM)\n{AWAIT_EXIT}",
     "a dead node that the test then kills": f"os.kill(node.process.pid, signal.SIGKILL)\n{AWAIT_EXIT}\n"
@@ -39,7 +40,7 @@ def outcome(folder, body, marker="", **variables):
     environment = {name: value for name, value in os.environ.items() if name != "CAIRN_NEED_CLIENTS"}
     environment |= {"PYTHONPATH": f"{ROOT}/tests:{ROOT}/tests/support", **variables}
     done = subprocess.run([sys.executable, "-m", "pytest", "-c", ROOT / "pytest.ini", "-p", "conftest", f"--results={folder}/report", test],
-                          cwd=folder, env=environment, timeout=300, check=False)
+                          cwd=folder, env=environment, timeout=2 * WAIT_SECONDS, check=False)
     return done.returncode == 0, json.loads((folder / "report").read_text())
 
 
@@ -86,7 +87,7 @@ def test_a_file_without_cases_fails_the_listing(folder):
         (folder / name).write_text(text)
     done = subprocess.run([sys.executable, "-m", "pytest", "-c", ROOT / "pytest.ini", "-p", "conftest", "-o", f"testpaths={folder}",
                            "--collect-only", "-k", "none", f"--write-ctest={folder}/tests.cmake", folder],
-                          cwd=folder, capture_output=True, text=True, timeout=120, check=False,
+                          cwd=folder, capture_output=True, text=True, timeout=WAIT_SECONDS, check=False,
                           env=os.environ | {"PYTHONPATH": f"{ROOT}/tests:{ROOT}/tests/support"})
     (message,) = [line for line in (done.stdout + done.stderr).splitlines() if "no case was collected" in line][:1]
     assert done.returncode != 0 and [name for name in files if name in message] == list(files)[:3]

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from cairn_process import ROOT
+from waiting import WAIT_SECONDS
 
 UBUNTU, MINT, FEDORA = 'ID=ubuntu\nVERSION_ID="24.04"\nID_LIKE=debian', 'ID=linuxmint\nID_LIKE="ubuntu debian"', "ID=fedora"
 LIBRARIES = """libspdlog-dev libfmt-dev libyaml-cpp-dev libcli11-dev zlib1g-dev liblz4-dev libzstd-dev libsnappy-dev libisal-dev libre2-dev
@@ -32,7 +33,7 @@ def install(folder, system, offered=(), *options, has_conda=True, **variables):
         path.write_text(f"#!/bin/sh\n{script}\n")
         path.chmod(0o755)
     done = subprocess.run([scripts / "install-packages", *options], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          timeout=120, env={"PATH": str(programs), "CAIRN_OS_RELEASE": str(folder / "os-release"), **variables})
+                          timeout=WAIT_SECONDS, env={"PATH": str(programs), "CAIRN_OS_RELEASE": str(folder / "os-release"), **variables})
     return done.returncode, done.stdout
 
 

@@ -10,6 +10,7 @@ from clusters import temporary_cluster
 from cmake_projects import cached
 from command_line import Cli
 from needs import skip
+from waiting import WAIT_SECONDS
 
 pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.seconds(1500)]
 ARM = ROOT / "build/arm64"
@@ -38,7 +39,7 @@ def arm_programs(tmp_path_factory):
 def start_with(cluster, program):
     for node in cluster.nodes:
         node.program = program
-    start_all(cluster.nodes, 240)
+    start_all(cluster.nodes)
 
 
 def write(cli, topic):
@@ -67,7 +68,7 @@ def test_three_nodes_on_arm64_survive_a_kill_and_share_their_files_with_this_mac
         assert_whole(arm, "native")
         assert arm("consume", "native", "--group", "g", "--exit") == ""
         write(arm, "arm")
-        arm("cluster", "health", "--wait", 100)
+        arm("cluster", "health", "--wait", WAIT_SECONDS)
         cluster.nodes[0].kill()
         assert_whole(arm, "arm")
         cluster.kill()

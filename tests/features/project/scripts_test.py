@@ -7,7 +7,7 @@ import subprocess
 
 from cairn_process import ROOT
 from needs import NO_CLIENTS
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 PASSES, FAILS, FAILS_ONCE = "true", "false", "test -e {name}.ran || ! touch {name}.ran"
 TIMED_OUT = {"timeouts": ["a leader did not appear"]}
@@ -16,7 +16,7 @@ TIMED_OUT = {"timeouts": ["a leader did not appear"]}
 def call(*command, **variables):
     environment = {name: value for name, value in os.environ.items() if not name.startswith("CAIRN_")}
     done = subprocess.run(command, env=environment | variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          text=True, timeout=120, check=False)
+                          text=True, timeout=WAIT_SECONDS, check=False)
     return done.returncode, done.stdout
 
 
@@ -103,7 +103,7 @@ def test_an_interrupted_run_keeps_what_has_passed(folder):
     passed = folder / "passed.txt"
     with subprocess.Popen([ROOT / "scripts/run-tests", folder, "--resume", passed], start_new_session=True) as running:
         try:
-            wait_until(lambda: passed.exists() and passed.read_text(), 30, "the record of the first test")
+            wait_until(lambda: passed.exists() and passed.read_text(), "the record of the first test")
         finally:
             os.killpg(running.pid, signal.SIGTERM)
     assert passed.read_text() == "quick\n"
@@ -113,7 +113,7 @@ def test_a_second_run_on_the_same_build_is_refused(folder):
     (folder / "CTestTestfile.cmake").write_text('add_test(slow sh -c "touch began; sleep 100")\n')
     with subprocess.Popen([ROOT / "scripts/run-tests", folder], start_new_session=True) as running:
         try:
-            wait_until((folder / "began").exists, 30, "the start of the test")
+            wait_until((folder / "began").exists, "the start of the test")
             code, output = call(ROOT / "scripts/run-tests", folder)
         finally:
             os.killpg(running.pid, signal.SIGTERM)
@@ -123,7 +123,7 @@ def test_a_second_run_on_the_same_build_is_refused(folder):
 def test_sigterm_also_ends_the_tests(folder):
     (folder / "CTestTestfile.cmake").write_text('add_test(slow flock held sh -c "touch began; exec sleep 600")\n')
     with subprocess.Popen([ROOT / "scripts/run-tests", folder]) as running:
-        wait_until((folder / "began").exists, 30, "the start of the test")
+        wait_until((folder / "began").exists, "the start of the test")
         running.terminate()
     assert call("flock", "--wait", "60", folder / "held", "true")[0] == 0
 

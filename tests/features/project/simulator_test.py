@@ -5,11 +5,12 @@ import subprocess
 import pytest
 
 from cairn_process import BUILD
+from waiting import WAIT_SECONDS
 
 
 def simulate(*arguments):
     return subprocess.run([BUILD / "tests/simulation/cairn_simulate", "--seeds", "0", *arguments], capture_output=True, text=True,
-                          timeout=60, check=False)
+                          timeout=WAIT_SECONDS, check=False)
 
 
 def test_accepts_every_listed_kind():

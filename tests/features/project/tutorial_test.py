@@ -20,7 +20,7 @@ import pytest
 from cairn_process import CAIRN, PYTHON, ROOT, run
 from kafka_process import JARS
 from needs import need_clients, need_jars
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(20)]
 
@@ -28,7 +28,6 @@ PAGE = ROOT / "docs/TUTORIAL.md"
 PAGE_BOOTSTRAP = "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094"
 RECORDS = ["order-1 apples", "order-2 bread", "order-3 cheese", "order-4 dates", "order-5 eggs"]
 BROKERS = {1, 2, 3}
-STEP_TIMEOUT_SECONDS = 60
 
 
 @dataclasses.dataclass
@@ -107,7 +106,7 @@ class Terminal:
         with subprocess.Popen(["bash", "-c", script, "bash", self.saved_variables], cwd=self.work, env=self.environment, text=True,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, start_new_session=True) as shell:
             try:
-                output, errors = shell.communicate(timeout=STEP_TIMEOUT_SECONDS)
+                output, errors = shell.communicate(timeout=WAIT_SECONDS)
             except BaseException:
                 with contextlib.suppress(ProcessLookupError):
                     os.killpg(shell.pid, signal.SIGKILL)
@@ -174,7 +173,7 @@ def leader_has_changed(terminal):
 def broker_has_rejoined(terminal):
     terminal.note_pids()
     assert terminal.running_brokers() == BROKERS
-    wait_until(lambda: set(terminal.partition()["isr"]) == BROKERS, 60, "the broker's return to the ISR")
+    wait_until(lambda: set(terminal.partition()["isr"]) == BROKERS, "the broker's return to the ISR")
     topic_has(5)(terminal)
 
 

@@ -29,4 +29,4 @@ def test_lookups_do_not_queue_behind_a_lost_quorum(cluster, cli, lookup):
         node.start()
     topic = "missing" if lookup == "metadata" else "__consumer_offsets"
     cluster.active()
-    wait_until(lambda: client.call(*LOOKUPS[lookup]) and topic in cli("topic", "list", "--internal"), 60, f"the creation of {topic}")
+    wait_until(lambda: client.call(*LOOKUPS[lookup]) and topic in cli("topic", "list", "--internal"), f"the creation of {topic}")

@@ -61,11 +61,11 @@ def outcomes_of(node):
         "maximum timestamp too low": batch_of(gzip.compress(aged), 3, now - 9 * DAY_MS, now - 8 * DAY_MS),
         "no key in a compacted topic": batch_of(gzip.compress(record(0, key=b"k") + record(1)), 2),
     }
-    client, outcomes = Client(node.bootstrap, 60), {}
+    client, outcomes = Client(node.bootstrap), {}
     for number, (case, batch) in enumerate(cases.items()):
         topic = f"t{number}"
         assert client.create_topic(topic, cleanup_policy="compact" if "compacted" in case else "delete") == 0
-        wait_until(lambda topic=topic: client.latest_offset(topic) == 0, 30, "the leader")
+        wait_until(lambda topic=topic: client.latest_offset(topic) == 0, "the leader")
         outcomes[case] = (*produce(client, topic, batch), [offset for offset, _ in client.read_all(topic)])
         if "too low" in case:
             timestamp, offset = newest_record(client, topic)
@@ -73,7 +73,6 @@ def outcomes_of(node):
     return outcomes
 
 
-@pytest.mark.asan
 def test_compressed_batches_get_the_responses_of_kafka(node):
     def on_kafka():
         with temporary_kafka() as kafka:
@@ -83,9 +82,9 @@ def test_compressed_batches_get_the_responses_of_kafka(node):
 
 def test_offset_deltas_with_a_gap_are_renumbered(node):
     """Kafka 4.4.0 tries the same, and responds with UNKNOWN_SERVER_ERROR."""
-    client = Client(node.bootstrap, 60)
+    client = Client(node.bootstrap)
     assert client.create_topic("t") == 0
-    wait_until(lambda: client.latest_offset("t") == 0, 30, "the leader")
+    wait_until(lambda: client.latest_offset("t") == 0, "the leader")
     assert produce(client, "t", batch_of(gzip.compress(record(0) + record(5)), 2)) == (0, [])
     assert [offset for offset, _ in client.read_all("t")] == [0, 1]
 
@@ -93,9 +92,9 @@ def test_offset_deltas_with_a_gap_are_renumbered(node):
 @pytest.mark.cluster(cairn_data_shards=1)
 def test_other_requests_are_served_while_a_large_batch_is_validated(node):
     """The batch expands to 800 MB. A blocked shard would serve no request between its arrival and its response."""
-    client, other = Client(node.bootstrap, 120), Client(node.bootstrap, 120)
+    client, other = Client(node.bootstrap), Client(node.bootstrap)
     assert client.create_topic("large") == 0 and client.create_topic("small") == 0
-    wait_until(lambda: client.latest_offset("large") == 0 and client.latest_offset("small") == 0, 30, "the leaders")
+    wait_until(lambda: client.latest_offset("large") == 0 and client.latest_offset("small") == 0, "the leaders")
     value = bytes(40_000_000)
     batch = batch_of(b"".join(gzip.compress(record(i, value), 9) for i in range(20)), 20)
     client.send(PRODUCE, 3, client.produce_body("large", 0, batch))

@@ -40,7 +40,7 @@ def test_a_node_with_few_descriptors_turns_clients_away_and_serves_the_others(no
     write_to_all(first, b"two")
     for client in served:
         client.close()
-    wait_until(lambda: is_served(Client(node.bootstrap)), 30, "a client is served again")
+    wait_until(lambda: is_served(Client(node.bootstrap)), "a client is served again")
     assert [value for _, value in first.read_all("t", PARTITIONS - 1)] == [b"one", b"two"]
     log = node.log.read_text()
     assert 0 < len(re.findall("refused connections", log)) < 10, log

@@ -8,22 +8,21 @@ import time
 
 import pytest
 
-from waiting import TimedOut
+from waiting import WAIT_SECONDS, TimedOut
 from wire import DESCRIBE_CLUSTER, METADATA, Client, array, in_time
 
 ROUNDS = int(os.environ.get("CAIRN_ROUNDS", 4))
-TIMEOUT = 60
 
 
 def connect(node):
     """Polls more often than wait_until(), to connect as early as possible."""
-    deadline = time.monotonic() + TIMEOUT
+    deadline = time.monotonic() + WAIT_SECONDS
     while time.monotonic() < deadline:
         try:
-            return Client(node.bootstrap, TIMEOUT)
+            return Client(node.bootstrap)
         except ConnectionRefusedError:
             time.sleep(0.001)
-    raise TimedOut(f"{node.bootstrap} accepted no connection within {TIMEOUT} s")
+    raise TimedOut(f"{node.bootstrap} accepted no connection within {WAIT_SECONDS} s")
 
 
 def named_in_metadata(client):

@@ -40,12 +40,12 @@ def populate(node, stack):
     cli("group", "reset", "g", "--topic", "t", "--to", "beginning")
     cli("group", "reset", "shared", "--share", "--topic", "t", "--to", "beginning")
     cli("acl", "allow", "--principal", "t", "--topic", "t", "--operation", "All")
-    client = stack.enter_context(contextlib.closing(Client(node.bootstrap, 60)))
+    client = stack.enter_context(contextlib.closing(Client(node.bootstrap)))
     consumers, shared = NewerGroup(client, "g"), NewerGroup(client, "shared")
     for number in range(50):
         assert consumers.full(f"m{number}", 0)["error"] == 0 and shared.share_heartbeat(f"m{number}", 0, ["t"])[0] == 0
     for _ in range(200):
-        stack.enter_context(contextlib.closing(Client(node.bootstrap, 60))).call(API_VERSIONS, 0, b"")
+        stack.enter_context(contextlib.closing(Client(node.bootstrap))).call(API_VERSIONS, 0, b"")
     shared.learn_topic_id()
     return shared.topic_id
 
@@ -101,7 +101,7 @@ def send(node, api, body):
     watch, longest = Watch(node), 0
     address = node.bootstrap if "broker" in api.listeners else f"127.0.0.1:{node.controller_port}"
     with contextlib.ExitStack() as stack:
-        client, to_broker, to_controller = (stack.enter_context(contextlib.closing(Client(one, 120)))
+        client, to_broker, to_controller = (stack.enter_context(contextlib.closing(Client(one)))
                                             for one in (address, node.bootstrap, f"127.0.0.1:{node.controller_port}"))
         logged = node.log.stat().st_size
         client.send(api.key, api.version, body)
@@ -113,7 +113,7 @@ def send(node, api, body):
         try:
             client.read(struct.unpack(">i", client.read(4))[0])
         except ConnectionError:
-            wait_until(lambda: node.log.stat().st_size > logged, 10, "a log line with the reason")
+            wait_until(lambda: node.log.stat().st_size > logged, "a log line with the reason")
     return watch.peak_memory() - watch.memory_before, longest
 
 

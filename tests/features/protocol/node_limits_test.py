@@ -14,7 +14,7 @@ pytestmark = pytest.mark.cluster(cairn_data_shards=SHARDS)
 
 
 def append(client: Client, topic: str, partition: int, batch: bytes) -> None:
-    wait_for_records(lambda: client.produce(topic, partition, batch)[0] == 0, 20, "an append")
+    wait_for_records(lambda: client.produce(topic, partition, batch)[0] == 0, "an append")
 
 
 @pytest.mark.cluster(size=3, start=False, min_insync_replicas=1)
@@ -50,5 +50,5 @@ def test_one_partition_is_compacted_with_the_whole_dedupe_buffer(node):
 
     def passes() -> list[int]:
         return [int(end) for end in re.findall(r"cleaned: partition=table-0 from=\d+ to=(\d+)", node.log.read_text())]
-    wait_until(lambda: keys in passes(), 30, "the compaction")
+    wait_until(lambda: keys in passes(), "the compaction")
     assert passes() == [keys], passes()

@@ -38,7 +38,7 @@ SERVED = {0: (0, 13), 1: (4, 18), 2: (1, 11), 3: (0, 13), 8: (2, 10), 9: (1, 10)
           85: (0, 1), 86: (0, 0), 87: (0, 1), 88: (0, 1), 89: (0, 1), 90: (0, 1), 91: (0, 0), 92: (0, 0), 93: (0, 0), 94: (0, 0)}
 SETTINGS = {"shared": True, "auto_create_topics_enable": "false", "max_request_partition_size_limit": 2}
 
-pytestmark = [pytest.mark.cluster(**SETTINGS), pytest.mark.kafka(**SETTINGS), pytest.mark.asan]
+pytestmark = [pytest.mark.cluster(**SETTINGS), pytest.mark.kafka(**SETTINGS)]
 
 
 @pytest.fixture(params=[pytest.param("cluster", id="cairn"), pytest.param("kafka", marks=pytest.mark.long)])
@@ -47,7 +47,7 @@ def node(request):
     node = request.getfixturevalue(request.param).nodes[0]
     if not hasattr(node, "foreign"):
         node.foreign = request.param == "kafka"
-        client = Client(node.bootstrap, 60)
+        client = Client(node.bootstrap)
         make_topic(client, "protocol")
         assert patient(lambda: find_coordinator(client, "any")) == (0, 1)
     return node
@@ -55,12 +55,12 @@ def node(request):
 
 def patient(call):
     """Asks again while the coordinator is being made or loads."""
-    return wait_until(lambda: (result := call())[0] not in LOADING and result, 30, "a loaded coordinator")
+    return wait_until(lambda: (result := call())[0] not in LOADING and result, "a loaded coordinator")
 
 
 def serves(client, topic, partition):
     """Waits until it does; a broker may hear of what its controller did a moment later."""
-    return wait_until(lambda: client.fetch(topic, partition, 0, wait_ms=0)[0] not in (3, 6), 30, f"a leader for {topic}-{partition}")
+    return wait_until(lambda: client.fetch(topic, partition, 0, wait_ms=0)[0] not in (3, 6), f"a leader for {topic}-{partition}")
 
 
 def make_topic(client, topic, partitions=1, **configs):
@@ -256,7 +256,7 @@ def fetch_in_session(client, version, topic, session=0, epoch=0):
 
 def delete_topic(client, topic):
     client.call(DELETE_TOPICS, 1, array([string(topic)]) + struct.pack(">i", 10000))
-    wait_until(lambda: client.fetch(topic, 0, 0)[0] == UNKNOWN_TOPIC, 30, f"the deletion of {topic}")
+    wait_until(lambda: client.fetch(topic, 0, 0)[0] == UNKNOWN_TOPIC, f"the deletion of {topic}")
 
 
 def test_a_fetch_session_by_id_tells_a_topic_from_its_namesake(node):
@@ -415,7 +415,7 @@ def test_any_protocol_type_and_any_bytes_make_a_group(node):
     other.send(JOIN_GROUP, 1, string("odd") + struct.pack(">ii", 10000, 10000) + string("") + string("connect") +
                array([string("v0") + data(b"other")]))
     heartbeat = string("odd") + struct.pack(">i", generation) + string(me)
-    wait_until(lambda: client.call(HEARTBEAT, 0, heartbeat).number("h") == 27, 30, "a rebalance")
+    wait_until(lambda: client.call(HEARTBEAT, 0, heartbeat).number("h") == 27, "a rebalance")
     code, generation, protocol, _, _, members = join(client, 1, "odd", member=me, kind="connect",
                                                      protocols=(("v1", odd), ("v0", b"")))
     assert (code, generation, protocol) == (0, 2, "v0") and sorted(members.values()) == [b"", b"other"]
@@ -615,7 +615,7 @@ def test_what_administration_answers_is_done(node):
     assert offset_at(client, "administered", -2)[0] == 4
     assert altered(client, 2, "administered", "max.message.bytes", 0, "300")[0] == 0
     produced = lambda: client.produce("administered", 0, record_batch([b"x" * 500]))  # noqa: E731
-    wait_until(lambda: produced()[0] == MESSAGE_TOO_LARGE, 30, "the new limit")
+    wait_until(lambda: produced()[0] == MESSAGE_TOO_LARGE, "the new limit")
     assert describe_configs(client, 2, "administered")["max.message.bytes"][:2] == ("300", 1)
 
 

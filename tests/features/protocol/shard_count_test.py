@@ -48,7 +48,6 @@ def nodes():
 
 def on_every_node(script):
     """A test that compares what `script(node)` returns."""
-    @pytest.mark.asan
     def check(nodes):
         seen = {}
         for shards, node in nodes.items():
@@ -71,10 +70,10 @@ def batch_of(size):
 
 
 def with_topics(node, partitions, *topics):
-    client = Client(node.bootstrap, seconds=30)
+    client = Client(node.bootstrap)
     for topic in topics:
         assert client.create_topic(topic, partitions) == 0
-        wait_until(lambda name=topic: all(client.latest_offset(name, i) == 0 for i in range(partitions)), 30, "leaders")
+        wait_until(lambda name=topic: all(client.latest_offset(name, i) == 0 for i in range(partitions)), "leaders")
     return client
 
 
@@ -83,7 +82,7 @@ def fill(client, topic, partitions, size, count=1):
         assert client.produce(topic, partition, batch_of(size))[0] == 0
         for _ in range(count - 1):
             assert client.produce(topic, partition, batch_of(size), acks=1)[0] == 0
-        wait_for_records(lambda index=partition: client.latest_offset(topic, index) >= count, 30, "the commit")
+        wait_for_records(lambda index=partition: client.latest_offset(topic, index) >= count, "the commit")
 
 
 # ---- Fetch ----
@@ -334,12 +333,12 @@ def log_dirs(client, topics):
 def test_requests_for_groups_get_the_same_responses(node):
     client = with_topics(node, 1, "committed")
     groups = [f"group-{index}" for index in SHUFFLED]
-    wait_until(lambda: coordinator_of(client, groups[0], 0)[0] == 0, 30, "a coordinator")
+    wait_until(lambda: coordinator_of(client, groups[0], 0)[0] == 0, "a coordinator")
     for offset, group in enumerate(groups):
         body = string(group) + struct.pack(">i", -1) + string("") + struct.pack(">q", -1)
         body += array([string("committed") + array([struct.pack(">iq", 0, offset) + string("")])])
-        wait_for_records(lambda commit=body: client.call(wire.OFFSET_COMMIT, 2, commit).data.endswith(bytes(2)), 30, "the commit")
-    wait_until(lambda: client.call(LIST_GROUPS, 0, b"").number("h") == 0, 30, "loaded groups")
+        wait_for_records(lambda commit=body: client.call(wire.OFFSET_COMMIT, 2, commit).data.endswith(bytes(2)), "the commit")
+    wait_until(lambda: client.call(LIST_GROUPS, 0, b"").number("h") == 0, "loaded groups")
     response = client.call(LIST_GROUPS, 0, b"")
     response.take(2)
     listed = sorted((response.string(), response.string()) for _ in range(response.number("i")))  # Kafka defines no order
@@ -360,7 +359,7 @@ def test_requests_for_transactions_get_the_same_responses(node):
     assert len({producer_id for producer_id, _ in owners.values()}) == len(ids), owners
     client = with_topics(node, 1, "verified")
     list_all = functools.partial(client.call, wire.LIST_TRANSACTIONS, 0, b"\1\1\0")
-    wait_until(lambda: list_all().take(6) == bytes(6), 30, "loaded transactions")
+    wait_until(lambda: list_all().take(6) == bytes(6), "loaded transactions")
     listed = sorted(re.findall(rb"id-\d", rest(list_all())))  # Kafka defines no order
     assert listed == sorted(id_.encode() for id_ in ids), listed
     response = client.call(wire.DESCRIBE_TRANSACTIONS, 0, compact_array([compact(id_) for id_ in [*ids, "no-id"]]) + b"\0")
@@ -383,7 +382,7 @@ def throttle_times(node):
     Cli(node.bootstrap)("quota", "set", "--client-id", "slow", f"producer_byte_rate={RATE // STRETCH}",
                         f"consumer_byte_rate={RATE // STRETCH}")
     assert client.create_topic("after-the-quota") == 0  # metadata is applied in order
-    wait_until(lambda: client.latest_offset("after-the-quota") == 0, 30, "the quota")
+    wait_until(lambda: client.latest_offset("after-the-quota") == 0, "the quota")
     batches = array([struct.pack(">i", index) + data(batch_of(RATE // 2)) for index in range(8)])
     body = string(None) + struct.pack(">hi", -1, 10000) + array([string("throttled") + batches])
     produced = struct.unpack(">i", client.call(wire.PRODUCE, 8, body, "slow").data[-4:])[0]
@@ -424,4 +423,4 @@ def test_memory_is_the_same(nodes):
         return {shards: (anonymous_memory(node) - before[shards]) // MIB for shards, node in nodes.items()}
 
     allowed = max(grown()[SHARD_COUNTS[0]], 0) + 64
-    assert poll(lambda: max(grown().values()) <= allowed, 30), f"idle buffers are kept; MiB grown, by shard count: {grown()}"
+    assert poll(lambda: max(grown().values()) <= allowed), f"idle buffers are kept; MiB grown, by shard count: {grown()}"

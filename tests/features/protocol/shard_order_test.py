@@ -21,7 +21,7 @@ def slow_and_fast():
 def with_topic(node):
     client = Client(node.bootstrap)
     assert client.create_topic("t", PARTITIONS, compression_type="gzip") == 0
-    wait_until(lambda: all(client.latest_offset("t", index) == 0 for index in range(PARTITIONS)), 20, "a leader for each partition")
+    wait_until(lambda: all(client.latest_offset("t", index) == 0 for index in range(PARTITIONS)), "a leader for each partition")
     return client
 
 

@@ -9,7 +9,7 @@ import urllib.request
 
 import pytest
 
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import (API_VERSIONS, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE, Client, Cursor, batches, compact, in_time,
                   record_batch, string, uvarint)
 
@@ -20,8 +20,7 @@ COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, OUT_OF_ORDER_SEQUENCE =
 TOPIC_ALREADY_EXISTS = 36
 TCP_ESTABLISHED = b"\1"
 
-pytestmark = [pytest.mark.cluster(shared=True, num_partitions=3, auto_create_topics_enable="false", offsets_topic_num_partitions=1),
-              pytest.mark.asan]
+pytestmark = [pytest.mark.cluster(shared=True, num_partitions=3, auto_create_topics_enable="false", offsets_topic_num_partitions=1)]
 
 
 @pytest.fixture(autouse=True)
@@ -157,7 +156,7 @@ def test_a_retried_batch_gets_its_first_offset_and_a_gap_is_refused(node):
         answer.take(4)
         found = answer.number("h"), answer.number("q"), answer.number("h")
         return found[0] != COORDINATOR_LOAD_IN_PROGRESS and found  # real Kafka's first answer, while it fetches a block of ids
-    code, producer, epoch = wait_until(producer_id, 30, "a block of producer ids")
+    code, producer, epoch = wait_until(producer_id, "a block of producer ids")
     assert code == 0 and producer >= 0
     batch = record_batch([b"a", b"b"], producer=(producer, epoch, 0))
     code, offset = client.produce("traps", 1, batch)
@@ -172,7 +171,7 @@ def test_what_is_sent_behind_a_batch_that_is_refused_for_now_waits_for_it(node):
     client, both = Client(node.bootstrap), [record_batch([b"%d" % i], producer=(4711, 0, i)) for i in range(2)]
     assert client.produce("late", 0, both[0])[0] == UNKNOWN_TOPIC
     assert Client(node.bootstrap).create_topic("late") == 0
-    wait_until(lambda: Client(node.bootstrap).fetch("late", 0, 0)[0] == 0, 30, "the topic")
+    wait_until(lambda: Client(node.bootstrap).fetch("late", 0, 0)[0] == 0, "the topic")
     assert client.produce("late", 0, both[1])[0] == UNKNOWN_TOPIC
     assert [client.produce("late", 0, batch) for batch in both] == [(0, 0), (0, 1)]
 
@@ -196,7 +195,7 @@ def test_an_empty_fetch_waits_and_wakes_on_a_record(node):
     waiting.send(1, 4, body)
     time.sleep(0.1)
     assert sending.produce("traps", 0, record_batch([b"wake up"]))[0] == 0
-    waiting.socket.settimeout(60)
+    waiting.socket.settimeout(WAIT_SECONDS)
     assert b"wake up" in waiting.receive(1, 4)[1].data
 
 
@@ -256,9 +255,9 @@ def test_an_address_has_its_share_of_a_controllers_connections_too(node, cli):
 
     assert count() == 25
     set_limit("max.connections.per.ip=20")
-    wait_until(lambda: count() == 20, 30, "the limit")
+    wait_until(lambda: count() == 20, "the limit")
     set_limit("--unset", "max.connections.per.ip")
-    wait_until(lambda: count() == 25, 30, "the end of the limit")
+    wait_until(lambda: count() == 25, "the end of the limit")
 
 
 @pytest.mark.cluster(shared=False)
@@ -269,12 +268,12 @@ def test_a_coordinator_that_cannot_load_says_so(node):
         return Client(node.bootstrap).call(FIND_COORDINATOR, 0, string(group)).number("h")
 
     def get(path):
-        return urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}{path}", timeout=10).read().decode()
+        return urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}{path}", timeout=WAIT_SECONDS).read().decode()
 
     node.stop()
     node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
     node.start()
-    wait_until(lambda: find("poisoned") == 0, 30, "a coordinator")
+    wait_until(lambda: find("poisoned") == 0, "a coordinator")
     assert get("/health/ready") == "ready\n"
     key = struct.pack(">h", 2) + string("poisoned")
     odd = record_batch([b"v", b"v"], keys=[b"\0", b"\x75\x75"])  # these are passed over
@@ -283,7 +282,7 @@ def test_a_coordinator_that_cannot_load_says_so(node):
         answer = client.call(PRODUCE, 3, client.produce_body("__consumer_offsets", 0, batch), "__admin_client")
         assert client.produce_answer(answer)[0] == 0
     node.stop(), node.start()
-    wait_until(lambda: "__consumer_offsets-0 cannot be loaded" in get("/health/ready"), 30, "a word about it")
+    wait_until(lambda: "__consumer_offsets-0 cannot be loaded" in get("/health/ready"), "a word about it")
     assert find("poisoned") == COORDINATOR_NOT_AVAILABLE
     assert 'kafka_server_group_coordinator_metrics_num_partitions{state="failed"} 1' in get("/metrics")
     assert "coordinator failed to load, will retry" in node.log.read_text()

@@ -103,5 +103,5 @@ def assert_continues(node, cli, records):
     rest = cli("consume", "plain-lz4", "-g", "half", "--exit")
     assert len(rest.splitlines()) == records - records // 2
     cli("produce", "plain-none", stdin="from today\n")
-    node.stop(60)
+    node.stop()
     cli("log", "verify", *(node.directory / "data").glob("*-[0-9]*"))

@@ -91,9 +91,9 @@ def add_groups(node, cli):
     cli("produce", "jobs", "--partition", 0, stdin="".join(f"{number}\n" for number in range(6)))
     cli("group", "reset", "share", "--share", "--topic", "jobs", "--to", "beginning")
     consumer, share, streams = groups = newer_groups(node)
-    epoch = wait_until(lambda: consumer.full("a", 0, timeout=3_600_000).get("epoch"), 60, "the coordinator")
+    epoch = wait_until(lambda: consumer.full("a", 0, timeout=3_600_000).get("epoch"), "the coordinator")
     assert consumer.commit("a", epoch, 0) == 0 and consumer.full("b", 0, instance="i", rack="r")["error"] == 0
-    wait_until(lambda: len(consumer.heartbeat("a", epoch)["assigned"] or ()) == 1, 60, "the revocation")
+    wait_until(lambda: len(consumer.heartbeat("a", epoch)["assigned"] or ()) == 1, "the revocation")
     assert share.share_heartbeat("a", 0, ["jobs"])[0] == 0
     assert share.share_fetch("a", 0, wait=30_000) == (0, [(0, 0, 0, [(0, 5, 1)])])
     assert share.share_acknowledge("a", 1, [(0, 5, [ACCEPT, RELEASE, REJECT, ACCEPT, RELEASE, RELEASE])]) == (0, [0])
@@ -106,28 +106,28 @@ def add_tiered_records(node, cli):
     """Remote segments with a committed and an aborted transaction. DeleteRecords has removed one segment and part of the next."""
     cli("topic", "create", "tiered", "-c", "remote.storage.enable=true", "-c", "local.retention.bytes=1",
         "-c", "segment.index.bytes=60", "-c", "index.interval.bytes=1")
-    client = Client(node.bootstrap, 60)
+    client = Client(node.bootstrap)
 
     def append(batches):
         for number in range(batches):
             assert client.produce("tiered", 0, record_batch([b"tiered %d %d" % (number, index) for index in range(5)]))[0] == 0
-    wait_until(lambda: client.latest_offset("tiered") == 0, 60, "the leader")
+    wait_until(lambda: client.latest_offset("tiered") == 0, "the leader")
     append(12)
     cli("produce", "tiered", "--transactional-id", "tiered", "-z", "zstd", stdin=lines(20))
     owner = Owner(node.bootstrap, "tiered")
     assert owner.write("tiered", b"aborted")[0] == 0 and owner.end(False) == 0
     append(12)
-    last_segment = wait_until(lambda: len(files := list(node.directory.glob("data/tiered-0/*.log"))) == 1 and files, 60, "the uploads")[0]
+    last_segment = wait_until(lambda: len(files := list(node.directory.glob("data/tiered-0/*.log"))) == 1 and files, "the uploads")[0]
     assert int(last_segment.stem) > 100
     uploaded = tiers_of(cli)["remote_segments"]
     client.call(DELETE_RECORDS, 1, array([string("tiered") + array([struct.pack(">iq", 0, 32)])]) + struct.pack(">i", 5000))
-    wait_until(lambda: len(list(node.directory.glob("store/*/*/*.log"))) == tiers_of(cli)["remote_segments"] < uploaded, 60, "a deletion")
+    wait_until(lambda: len(list(node.directory.glob("store/*/*/*.log"))) == tiers_of(cli)["remote_segments"] < uploaded, "a deletion")
     return read_tiered(cli)
 
 
 def add_journaled_records(node, partitions):
     """Appends until the last ten batches of each partition are in a journal. Returns the sizes of the segments before those."""
-    client, rounds = Client(node.bootstrap, 60), []
+    client, rounds = Client(node.bootstrap), []
 
     def append():
         rounds.append([b"journaled %d %04d" % (partition, len(rounds)) for partition in partitions])
@@ -135,8 +135,8 @@ def add_journaled_records(node, partitions):
             assert client.produce("journaled", partition, record_batch([value]))[0] == 0
         journals = b"".join(file.read_bytes() for file in node.directory.glob("data/cairn-journal-*"))
         return len(rounds) > 10 and all(value in journals for values in rounds[-10:] for value in values)
-    wait_until(lambda: client.latest_offset("journaled") == 0, 60, "the leader")
-    wait_for_records(append, 60, "appends to the journal")
+    wait_until(lambda: client.latest_offset("journaled") == 0, "the leader")
+    wait_for_records(append, "appends to the journal")
     return [sum(map(len, list(batches_of(node.directory / f"data/journaled-{partition}").values())[:-10])) for partition in partitions]
 
 
@@ -152,7 +152,7 @@ def test_store_release(node, commit, stop):
         settings |= TIERED_SETTINGS
         (node.directory / "store").mkdir()
     configure(node, settings)
-    node.start(seconds=60)
+    node.start()
     cli, commands = Cli(node.bootstrap, program=cairn), COMMANDS
     fill(cli, RECORDS)
     expected = {"settings": settings, "records": read(cli, RECORDS)}
@@ -166,12 +166,12 @@ def test_store_release(node, commit, stop):
     if commit in TIERED:
         expected["tiered"] = add_tiered_records(node, cli)
         commands += ("topic describe tiered",)
-    wait_until(lambda: "cleaned: partition=compacted" in node.log.read_text(), 60, "a compaction")
+    wait_until(lambda: "cleaned: partition=compacted" in node.log.read_text(), "a compaction")
     expected["outputs"] = portable(node, outputs_of(cli, commands))
     if commit in JOURNALED:
         flushed_sizes = add_journaled_records(node, journaled_partitions(commit))
         expected["journaled"] = read_topic(cli, "journaled")
-    node.stop(60) if stop == "clean" else node.kill()
+    node.stop() if stop == "clean" else node.kill()
     if stop == "killed" and commit in JOURNALED:
         # SIGKILL keeps the page cache. A power loss would drop these batches, which only the journal has flushed.
         for partition, size in enumerate(flushed_sizes):

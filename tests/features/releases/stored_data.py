@@ -65,7 +65,7 @@ def portable(node, outputs):
 
 def newer_groups(node):
     """The consumer group, the share group and the streams group. All read the topic `jobs`."""
-    client = Client(node.bootstrap, 60)
+    client = Client(node.bootstrap)
     groups = Group(client, "consumer", "jobs"), NewerGroup(client, "share", "jobs"), NewerGroup(client, "streams", "jobs")
     groups[1].learn_topic_id()
     for group in groups:

@@ -41,7 +41,7 @@ def check_transactions(cli, open_producer):
     assert cli("consume", "transactions", "--exit", "--isolation", "uncommitted").split() == ["committed", "aborted", "open"]
     assert committed() == ["committed"]
     cli("produce", "transactions", "--transactional-id", "open", stdin="after\n")
-    wait_for_records(lambda: committed() == ["committed", "after"], 60, "the read of only the committed records")
+    wait_for_records(lambda: committed() == ["committed", "after"], "the read of only the committed records")
     assert cli.json("transaction", "describe", "open")[0]["producer_id"] == open_producer
 
 
@@ -84,7 +84,7 @@ def check_uploads(node, cli, released_objects, expected):
     values = [f"today {number}" for number in range(8)]
     for value in values:
         cli("produce", "tiered", stdin=value + "\n")
-    wait_until(lambda: tiers_of(cli)["local_start"] > local_start, 60, "an upload and local retention")
+    wait_until(lambda: tiers_of(cli)["local_start"] > local_start, "an upload and local retention")
     assert released_objects.items() < remote_objects(node).items()
     found = read_tiered(cli)["committed"]
     assert found[:-len(values)] == expected["committed"]
@@ -92,7 +92,7 @@ def check_uploads(node, cli, released_objects, expected):
 
 
 @pytest.mark.cluster(start=False)
-@pytest.mark.parametrize("stop", [pytest.param(stop, marks=[pytest.mark.asan] * (stop == "killed")) for stop in STOPS])
+@pytest.mark.parametrize("stop", STOPS)
 @pytest.mark.parametrize("commit", RELEASES)
 def test_the_stored_directory_opens_whole(node, cli, commit, stop):
     unpack(archive_of(commit, stop), node.directory)
@@ -103,7 +103,7 @@ def test_the_stored_directory_opens_whole(node, cli, commit, stop):
             assert len(batches_of(node.directory / f"data/journaled-{partition}")) < written, "no record is only in the journal"
     released_objects = remote_objects(node)
     configure(node, expected["settings"])
-    node.start(seconds=60)
+    node.start()
     assert read(cli, RECORDS) == expected["records"]
     if commit in JOURNALED:
         assert read_topic(cli, "journaled") == expected["journaled"]

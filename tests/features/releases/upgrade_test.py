@@ -17,7 +17,7 @@ from command_line import Cli
 from left_open import Producer
 from protection import cairn_as, write_properties
 from released import RELEASES, SECURED, assert_contained, assert_continues, fill, lines, outputs_of, programs_of, read, sources_of
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(300), pytest.mark.cluster(start=False)]
 RECORDS = 3000
@@ -34,7 +34,7 @@ def start_release(cluster, commit):
 def upgrade(node, stop):
     stop(node)
     node.program = CAIRND
-    node.start(seconds=60)
+    node.start()
 
 
 @pytest.mark.parametrize("stop", [Cairn.stop, Cairn.kill], ids=["clean", "killed"])
@@ -58,7 +58,7 @@ def test_transactions_open_whole(cluster, node, cli, commit):
     Producer(node.bootstrap).leave_open("open", "t")
     upgrade(node, Cairn.kill)
     cli("produce", "t", "--transactional-id", "open", stdin="after\n")  # aborts the open transaction
-    wait_for_records(lambda: cli("consume", "t", "--exit", "--isolation", "committed").split() == ["committed", "after"], 60,
+    wait_for_records(lambda: cli("consume", "t", "--exit", "--isolation", "committed").split() == ["committed", "after"],
                      "the read of only the committed records")
 
 
@@ -79,14 +79,14 @@ def test_three_nodes_are_replaced_under_load(cluster, cli, commit):
                          stderr=subprocess.PIPE)
         reader = start(old.command("consume", "load", "-g", "load"), stdout=stack.enter_context(open(consumed, "w")),
                        stderr=subprocess.DEVNULL)
-        wait_for_records(lambda: len(cli("consume", "load", "--exit").splitlines()) > 400, 60, "the first records")
+        wait_for_records(lambda: len(cli("consume", "load", "--exit").splitlines()) > 400, "the first records")
         for node in cluster.nodes:
             upgrade(node, Cairn.stop)
-            cli("cluster", "health", "--wait", 60)
+            cli("cluster", "health", "--wait", WAIT_SECONDS)
         producer.send_signal(signal.SIGINT)  # it delivers the lines that it has read
         errors = producer.communicate(timeout=300)[1]
         reader.send_signal(signal.SIGINT)
-        reader.wait(60)
+        reader.wait(WAIT_SECONDS)
     stored = cli("consume", "load", "--exit", "-f", "%k\t%s\n").splitlines()
     numbers = [int(line.rsplit(" ", 1)[1]) for line in stored]
     assert len(numbers) > 400 and sorted(numbers) == list(range(len(numbers))), f"{len(numbers)} records; {errors}"
@@ -109,8 +109,8 @@ def test_the_last_release_returns_node_by_node(cluster, cli):
         for node in cluster.nodes:
             node.stop()
             node.program = program
-            node.start(seconds=60)
-            cli("cluster", "health", "--wait", 60)
+            node.start()
+            cli("cluster", "health", "--wait", WAIT_SECONDS)
             cli("produce", "t", "-K", "\t", stdin=lines(100))
             written += 100
             assert len(cli("consume", "t", "--group", "g", "--exit").splitlines()) == 100
@@ -123,7 +123,7 @@ def running_nodes(folder):
 
 def stop_node(pid):
     os.kill(pid, signal.SIGTERM)
-    wait_until(lambda: not pathlib.Path(f"/proc/{pid}/exe").exists(), 60, "the exit of a node")
+    wait_until(lambda: not pathlib.Path(f"/proc/{pid}/exe").exists(), "the exit of a node")
 
 
 @pytest.mark.parametrize("commit", SECURED)

@@ -22,13 +22,13 @@ import pytest
 
 from cairn_process import CAIRN, run, start_all
 from chaos_clients import JavaMember, JavaProducer, NativeMember, NativeProducer, group_is_at, judge_group, judge_producer
-from chaos_cluster import PARTITIONS, PATIENCE, SIZE, ChaosCluster, read_log
+from chaos_cluster import PARTITIONS, SIZE, ChaosCluster, read_log
 from chaos_copiers import KINDS as COPIERS
 from chaos_copiers import Copies
 from log_files import check_with_kafka, differences
 from needs import need_jars
 from node_metrics import active_of
-from waiting import eventually, wait_for_records, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_for_records, wait_until
 from wire import Client
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(120)]
@@ -83,7 +83,7 @@ class Faults:
 
     def terminate(self):
         node = self.victim()
-        node.stop(PATIENCE)
+        node.stop()
         self.down.append(node)
         return f"SIGTERM [{node.id}]", None
 
@@ -164,7 +164,7 @@ class Chaos:
             assert not node.ended() or node in faults.down, \
                 f"node {node.id} ended by itself with {node.process.returncode}:\n{node.log_tail()}"
         self.told.append(" and ".join(texts))
-        start_all(faults.down, PATIENCE)
+        start_all(faults.down)
         for copies in self.copies:
             copies.keep()
         return began
@@ -176,7 +176,7 @@ class Chaos:
             return
         took = self.cluster.wait_until_healthy()
         now = time.monotonic()
-        wait_for_records(lambda: all(producer.since(now) > 0 for producer in producers), PATIENCE, "acknowledgements for all")
+        wait_for_records(lambda: all(producer.since(now) > 0 for producer in producers), "acknowledgements for all")
         pauses = [longest_pause(producer.instants, began, time.monotonic()) for producer in producers]
         print(f"{now - self.began:6.1f} s  well {took:.1f} s later; longest pauses of acknowledgements "
               f"{', '.join(f'{pause:.2f}' for pause in pauses)} s", flush=True)
@@ -205,7 +205,7 @@ def tell_who_goes_on(producers, groups, copies):
                 took[name] = time.monotonic() - began
         return len(took) == len(positions) or time.sleep(0.1)
 
-    wait_for_records(all_went_on, PATIENCE, "all clients go on")
+    wait_for_records(all_went_on, "all clients go on")
     print("after the last fault went on:", ", ".join(f"{name} in {took[name]:.1f} s" for name in positions), flush=True)
 
 
@@ -214,17 +214,17 @@ def begin(cluster, ended_with_it):
     rolls = {"segment.bytes": 1 << 20, "segment.ms": 20000}
     assert client.create_topic(cluster.topic, PARTITIONS, replicas=SIZE, **rolls) == 0
     client.close()
-    wait_until(lambda: len(cluster.leaders()) == PARTITIONS, PATIENCE, "the partitions")
+    wait_until(lambda: len(cluster.leaders()) == PARTITIONS, "the partitions")
     producers = [NativeProducer(1, cluster, RATE), NativeProducer(2, cluster, RATE), JavaProducer(3, cluster, RATE)]
     groups = {"natives": [NativeMember("natives", cluster) for _ in range(2)],
               "javas": [JavaMember("javas", cluster, number) for number in (1, 2)]}
     for client in (*producers, *groups["natives"], *groups["javas"]):
         client.start()
         ended_with_it.callback(client.kill)
-    wait_for_records(lambda: all(client.instants for client in producers), PATIENCE, "the first acknowledgements")
-    wait_for_records(lambda: all(any(m.assignments[-1] for m in members) for members in groups.values()), PATIENCE,
+    wait_for_records(lambda: all(client.instants for client in producers), "the first acknowledgements")
+    wait_for_records(lambda: all(any(m.assignments[-1] for m in members) for members in groups.values()),
                      "the first records read")
-    copies = [Copies(cluster, kind, PATIENCE) for kind in COPIERS]
+    copies = [Copies(cluster, kind, WAIT_SECONDS) for kind in COPIERS]
     for one in copies:
         ended_with_it.callback(one.kill)
         one.keep()
@@ -243,7 +243,7 @@ def judge(cluster, producers, groups, copies):
     for producer in producers:
         judge_producer(producer, log)
     for members in groups.values():
-        wait_for_records(lambda: group_is_at(members, ends), PATIENCE, f"{members[0].group} at the end")
+        wait_for_records(lambda: group_is_at(members, ends), f"{members[0].group} at the end")
         for member in members:
             member.check_alive()
             member.end()
@@ -251,7 +251,7 @@ def judge(cluster, producers, groups, copies):
         print(f"{one.kind}: copied once and in order, {one.judge(log):.1f} s after the end", flush=True)
     again = {name: judge_group(name, members, log) for name, members in groups.items()}
     roots = [node.directory / "data" for node in cluster.nodes]
-    partitions, batches = eventually(lambda: compare_replicas(roots), PATIENCE)
+    partitions, batches = eventually(lambda: compare_replicas(roots))
     acknowledged = ", ".join(str(len(producer.acknowledged)) for producer in producers)
     print(f"{sum(ends.values())} records, {acknowledged} acknowledged: all there, once and in order; read again after "
           f"rebalances: {again}; {batches} batches of {partitions} partitions are the same on {SIZE} nodes", flush=True)
@@ -260,9 +260,9 @@ def judge(cluster, producers, groups, copies):
 
 def restart(cluster, log):
     for node in cluster.nodes:
-        node.stop(PATIENCE)
+        node.stop()
     for node in cluster.nodes:
-        run(CAIRN, "log", "verify", "--quiet", node.directory / "data", seconds=PATIENCE)
+        run(CAIRN, "log", "verify", "--quiet", node.directory / "data")
     check_with_kafka(*(node.directory / "data" for node in cluster.nodes), most=KAFKA_READS_MOST)
     cluster.start()
     cluster.wait_until_healthy()

@@ -28,7 +28,6 @@ from wire import FIND_COORDINATOR, NOT_LEADER_OR_FOLLOWER, Client, record_batch,
 
 SIZE = 3
 OFFSETS = "__consumer_offsets"
-PATIENCE = 60  # for what must come about, on a machine with other work
 LONGEST_PAUSE = 30  # of any client, whatever strikes; bench/sections/failover.py measures the usual ones
 LONG_OUTAGE = 10  # seconds, more than a broker's session: with CAIRN_LONG_TESTS a node stays away that long
 ALWAYS_LONG = "pause-leader"  # so that every run has a broker that resumes after its session has expired
@@ -81,19 +80,19 @@ def create_led_by(cluster, topic, leader):
 
 def wait_for_full_isr(cluster, topic):
     began = time.monotonic()
-    wait_until(lambda: len(partition(cluster, topic).isr) == SIZE, PATIENCE, f"a full ISR of {topic}")
+    wait_until(lambda: len(partition(cluster, topic).isr) == SIZE, f"a full ISR of {topic}")
     return time.monotonic() - began
 
 
 def group_of(cluster, victim, name):
     """A group that the victim coordinates, if it leads any partition of the offsets topic."""
-    with contextlib.closing(Client(victim.bootstrap, PATIENCE)) as client:
+    with contextlib.closing(Client(victim.bootstrap)) as client:
         client.call(FIND_COORDINATOR, 0, string(name))  # creates the topic
 
     def in_sync():
         found = partitions(cluster, OFFSETS)
         return len(found) == GROUP_PARTITIONS and all(len(one.isr) == SIZE and one.leader >= 0 for one in found.values()) and found
-    found = wait_until(in_sync, PATIENCE, f"all replicas of {OFFSETS} in sync")
+    found = wait_until(in_sync, f"all replicas of {OFFSETS} in sync")
     groups = (f"{name}-{number}" for number in range(100))
     return next((group for group in groups if found[partition_for(group)].leader == cluster.id_of(victim)), name)
 
@@ -107,7 +106,7 @@ def kill(*victims):
 
 
 def terminate(victim):
-    victim.stop(PATIENCE)
+    victim.stop()
     return lambda: start_all([victim])
 
 
@@ -126,7 +125,7 @@ def roll(cluster):
     """A restart of all, as for a new version: each is in sync again before the next one stops."""
     for node in cluster.nodes:
         terminate(node)()
-        wait_until(lambda: of_replicas(cluster.nodes, "underreplicatedpartitions") == [0] * SIZE, PATIENCE, "all in sync")
+        wait_until(lambda: of_replicas(cluster.nodes, "underreplicatedpartitions") == [0] * SIZE, "all in sync")
     return lambda: None
 
 
@@ -135,7 +134,7 @@ def produce_at_leader(cluster, topic, batch):
     leader = partition(cluster, topic).leader
     if leader in (None, -1):
         return False
-    with contextlib.closing(Client(cluster.nodes[leader - 1].bootstrap, PATIENCE)) as client:
+    with contextlib.closing(Client(cluster.nodes[leader - 1].bootstrap)) as client:
         code, _ = client.produce(topic, 0, batch)
     assert code == 0 or code in RETRIABLE, code
     return code == 0
@@ -150,7 +149,7 @@ def fall_behind(cluster, victim, leader):
     victim.kill()
     batch = record_batch([b"x" * 1000000])
     for _ in range(MISSED_MB):
-        wait_for_records(lambda: produce_at_leader(cluster, "missed", batch), PATIENCE, "an acknowledgement without the victim")
+        wait_for_records(lambda: produce_at_leader(cluster, "missed", batch), "an acknowledgement without the victim")
     start_all([victim])
     print(f"{MISSED_MB} MB fetched in {wait_for_full_isr(cluster, 'missed'):.1f} s", flush=True)
     assert shrinks() == before, "a replica that was in sync fell out while another one caught up"
@@ -180,18 +179,17 @@ def choose(cluster, name):
     }[name]
 
 
-FAULTS = ["kill-leader", "kill-controller", pytest.param("kill-both", marks=pytest.mark.asan), "term-leader",
-          pytest.param("term-both", marks=pytest.mark.asan), "pause-leader", pytest.param("pause-both", marks=pytest.mark.asan),
+FAULTS = ["kill-leader", "kill-controller", "kill-both", "term-leader", "term-both", "pause-leader", "pause-both",
           "fall-behind", "roll", "kill-all"]
 
 
 def wait_for_acknowledgements(probe, producer=None):
     """Of records that are sent from now on."""
     probed = len(probe.instants)
-    wait_for_records(lambda: len(probe.instants) > probed + 20, PATIENCE, "acknowledgements for the client by hand")
+    wait_for_records(lambda: len(probe.instants) > probed + 20, "acknowledgements for the client by hand")
     if producer:
         sent = producer.sent
-        wait_for_records(lambda: producer.newest() > sent + 20, PATIENCE, "acknowledgements for librdkafka")
+        wait_for_records(lambda: producer.newest() > sent + 20, "acknowledgements for librdkafka")
 
 
 def fencings(cluster, victim):
@@ -209,7 +207,7 @@ def strike(cluster, name):
     create_led_by(cluster, f"probe-{name}", leader)
     with (Producer(cluster.nodes, topic) as producer, Consumer(cluster.nodes, topic, group) as consumer,
           Probe(cluster.nodes, f"probe-{name}") as probe):
-        wait_for_records(lambda: consumer.newest() > 100 and probe.instants, PATIENCE, "the first records")
+        wait_for_records(lambda: consumer.newest() > 100 and probe.instants, "the first records")
         began, earlier = time.monotonic(), fencings(cluster, victim)
         bring_back = fault()
         struck = time.monotonic()
@@ -227,10 +225,10 @@ def strike(cluster, name):
         settled = time.monotonic()
         back = wait_for_full_isr(cluster, topic)
         after = producer.sent
-        wait_for_records(lambda: consumer.newest() >= after, PATIENCE, f"the consumer goes on after {name}")
+        wait_for_records(lambda: consumer.newest() >= after, f"the consumer goes on after {name}")
         probe.end()
         producer.end()
-        wait_for_records(lambda: consumer.newest() >= producer.sent - 1, PATIENCE, "the consumer comes to the end")
+        wait_for_records(lambda: consumer.newest() >= producer.sent - 1, "the consumer comes to the end")
         consumer.end()
     acks = longest_pause([at for _, _, at in producer.acknowledged], began, settled)
     reads = longest_pause([at for _, at in consumer.read], began, settled)
@@ -285,5 +283,5 @@ def test_records_survive_later_faults_and_the_files_are_sound(cluster, runs):
     for clients in runs:
         judge(cluster, *clients)
     for node in cluster.nodes:
-        node.stop(PATIENCE)
+        node.stop()
     check_with_kafka(*(node.directory / "data" for node in cluster.nodes))

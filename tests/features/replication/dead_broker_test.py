@@ -9,7 +9,7 @@ from cairn_process import ROOT, run
 from kafka_process import java
 from needs import need_clients, need_jars
 from replica_placement import create
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import API_VERSIONS, METADATA, Client, array, compact
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(size=3, broker_session_timeout_ms=300_000)]
@@ -33,9 +33,9 @@ def test_a_killed_broker_is_listed_for_librdkafka_but_not_for_java(cluster):
 
     program = ROOT / "tests/clients/kafka/ListOffsetsAfterKill.java"
     print("listOffsets took", run(*java(program, cluster.bootstrap, "t", dead.process.pid)).strip(), "ms")
-    dead.process.wait(10)
+    dead.process.wait(WAIT_SECONDS)
     for node in survivors:
-        wait_until(lambda: brokers_listed_for("apache-kafka-java", node) == {2, 3}, 30, "the broker's removal")
+        wait_until(lambda: brokers_listed_for("apache-kafka-java", node) == {2, 3}, "the broker's removal")
         assert brokers_listed_for("librdkafka", node) == {1, 2, 3}
     admin = AdminClient({"bootstrap.servers": ",".join(node.bootstrap for node in survivors)})
-    assert sorted(admin.list_topics(timeout=30).brokers) == [1, 2, 3]
+    assert sorted(admin.list_topics(timeout=WAIT_SECONDS).brokers) == [1, 2, 3]

@@ -16,7 +16,6 @@ from waiting import wait_until
 
 ELR = "eligible.leader.replicas.version"
 UNCLEAN = "kafka_controller_controllerstats_uncleanleaderelections_total"
-PATIENCE = 60
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(size=3), pytest.mark.seconds(15)]
 
@@ -49,16 +48,16 @@ def test_the_feature_is_finalized_and_the_minimum_is_set_for_all_brokers(cluster
 def test_a_replica_that_stopped_cleanly_below_the_minimum_leads_without_an_unclean_election(cluster, tools):
     create(cluster, "pair", [[1, 2]])
     one, two, three = cluster.nodes
-    two.stop(PATIENCE)
-    wait_until(lambda: partition(cluster, "pair").isr == [1], PATIENCE, "an ISR of one")
+    two.stop()
+    wait_until(lambda: partition(cluster, "pair").isr == [1], "an ISR of one")
     assert described(cluster, tools, "pair") == ("1", "1", "2", "")
-    one.stop(PATIENCE)  # the last in sync; what is left is no quorum
-    two.start(seconds=PATIENCE)
-    wait_until(lambda: partition(cluster, "pair").leader == 2, PATIENCE, "a leader from those that are eligible")
+    one.stop()  # the last in sync; what is left is no quorum
+    two.start()
+    wait_until(lambda: partition(cluster, "pair").leader == 2, "a leader from those that are eligible")
     assert described(cluster, tools, "pair") == ("2", "2", "1", "")
     assert [metric(node, UNCLEAN) for node in (two, three)] == [0, 0], "an unclean election"
-    one.start(seconds=PATIENCE)
-    wait_until(lambda: len(partition(cluster, "pair").isr) == 2, PATIENCE, "both in sync")
+    one.start()
+    wait_until(lambda: len(partition(cluster, "pair").isr) == 2, "both in sync")
     assert described(cluster, tools, "pair")[2:] == ("", "")
     for node in cluster.nodes:
-        node.stop(PATIENCE)
+        node.stop()

@@ -14,7 +14,7 @@ import pytest
 import kafka_process
 from cairn_process import CAIRN
 from needs import go_without, has_jars, lacks_client
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 SIZE, RECORDS = 3, 40
 
@@ -24,7 +24,7 @@ pytestmark = [pytest.mark.cluster(cairn_http_listener=""), pytest.mark.seconds(5
 def command(bootstrap, *arguments, stdin=None):
     """The exit code, and both output streams."""
     done = subprocess.run([CAIRN, *(["-b", bootstrap] if bootstrap else []), *map(str, arguments)], input=stdin,
-                          capture_output=True, text=True, timeout=60)
+                          capture_output=True, text=True, timeout=WAIT_SECONDS)
     return done.returncode, done.stdout + done.stderr
 
 
@@ -82,14 +82,14 @@ def delete_the_directory(log):
     shutil.rmtree(log.parent)
 
 
-@pytest.mark.parametrize("corrupt", [pytest.param(overwrite_a_part, marks=pytest.mark.asan), overwrite_all, delete_the_directory])
+@pytest.mark.parametrize("corrupt", [overwrite_a_part, overwrite_all, delete_the_directory])
 def test_a_single_node_is_rescued_from_corrupt_metadata(node, corrupt):
     offsets = write_and_commit(node.bootstrap, 1)
     node.stop()
     log = node.directory / "data/__cluster_metadata-0/00000000000000000000.log"
     corrupt(log)
     node.spawn()
-    wait_until(lambda: node.process.poll() is not None, 30, "the node's exit")
+    wait_until(lambda: node.process.poll() is not None, "the node's exit")
     assert node.process.wait() == 1, node.log_tail()
     run_remedy(node.log_tail(1))
     node.start()
@@ -118,7 +118,7 @@ def check_commands_report_the_lost_quorum(nodes):
     alive = nodes[0].bootstrap
     code, output = command(alive, "cluster", "health")
     assert code == 1 and "controllers 2 and 3" in output, output  # a surviving leader has not detected the failure yet
-    wait_until(lambda: command(alive, "cluster", "quorum")[0] == 1, 20, "the loss of the quorum")
+    wait_until(lambda: command(alive, "cluster", "quorum")[0] == 1, "the loss of the quorum")
     changes = (["topic", "create", "new"], ["cluster", "reassign", "--list"], ["config", "set", "topic", "orders", "retention.ms=5"])
     commands = [["cluster", "quorum"], ["cluster", "health"], ["cluster", "health", "--json"], ["cluster", "info"],
                 *(["--timeout", 6, *words] for words in changes)]
@@ -144,13 +144,13 @@ def check_produce_reports_too_few_replicas(nodes):
     succeed(first, "config", "set", "topic", "orders", "min.insync.replicas=3")
     nodes[2].kill()
     assert "readers" in succeed(first, "--timeout", 20, "group", "list"), "no other broker took over the group"
-    wait_until(lambda: "rejects acks=all" in command(first, "cluster", "health")[1], 30, "the rejection of acks=all")
+    wait_until(lambda: "rejects acks=all" in command(first, "cluster", "health")[1], "the rejection of acks=all")
     code, output = command(first, "--timeout", 6, "produce", "orders", stdin="rejected\n")
     assert code == 1 and "still waiting: NOT_ENOUGH_REPLICAS: orders-" in output, output
     assert ": ISR " in output and "min.insync.replicas 3" in output and "1 of 1 records" in output, output
     succeed(first, "config", "set", "topic", "orders", "--unset", "min.insync.replicas")
     nodes[2].start()
-    wait_until(lambda: command(first, "cluster", "health")[0] == 0, 60, "a healthy cluster")
+    wait_until(lambda: command(first, "cluster", "health")[0] == 0, "a healthy cluster")
 
 
 def check_two_quorums_do_not_both_run(nodes):
@@ -162,7 +162,7 @@ def check_two_quorums_do_not_both_run(nodes):
     for node in nodes[:2]:
         node.spawn()
         node.process.expect_exit()
-    wait_until(lambda: any(node.process.poll() is not None for node in nodes[:2]), 30, "the exit of one of two quorums")
+    wait_until(lambda: any(node.process.poll() is not None for node in nodes[:2]), "the exit of one of two quorums")
     assert {node.process.poll() for node in nodes[:2]} <= {None, 1}
     assert any("Only one can continue" in node.log_tail(3) for node in nodes[:2]), nodes[0].log_tail()
 
@@ -183,6 +183,6 @@ def test_two_of_three_disks_are_lost(cluster):
     for node in nodes[1:]:
         shutil.rmtree(node.directory / "data")
     cluster.start()
-    wait_until(lambda: command(nodes[0].bootstrap, "cluster", "health")[0] == 0, 90, "a healthy cluster")
+    wait_until(lambda: command(nodes[0].bootstrap, "cluster", "health")[0] == 0, "a healthy cluster")
     check_records_and_offsets(nodes[2].bootstrap, offsets)
     check_two_quorums_do_not_both_run(nodes)

@@ -6,7 +6,7 @@ import urllib.request
 import pytest
 
 from resizing import QUICK, await_rest, fill, loads, new_node
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = pytest.mark.seconds(40)
 
@@ -14,14 +14,14 @@ pytestmark = pytest.mark.seconds(40)
 def get(node, path="/health/in-sync"):
     """(status, body)"""
     try:
-        with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}{path}", timeout=10) as response:
+        with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}{path}", timeout=WAIT_SECONDS) as response:
             return response.status, response.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()
 
 
 def await_state(node, status, words):
-    wait_until(lambda: (found := get(node))[0] == status and words in found[1], 60, f"{status} {words}")
+    wait_until(lambda: (found := get(node))[0] == status and words in found[1], f"{status} {words}")
 
 
 def set_throttle(cli, broker, rate):
@@ -60,7 +60,7 @@ def test_a_node_without_a_quorum_says_what_it_waits_for(cluster, node):
     node.stop()
     node.log.write_text("")
     node.spawn()
-    wait_until(lambda: "waiting for an active controller" in node.log.read_text(), 60, "the log line")
+    wait_until(lambda: "waiting for an active controller" in node.log.read_text(), "the log line")
     for id_, other in enumerate(cluster.nodes[1:], 2):
         assert f"controller {id_} at 127.0.0.1:{other.controller_port}: " in node.log.read_text()
     assert "refused" in node.log.read_text()
@@ -85,6 +85,6 @@ def test_a_single_node_grows_to_four_without_a_restart(cluster, node, cli):
     assert [voter["node"] for voter in cli.json("cluster", "quorum")["voters"]] == [1, 2, 3]
     cli("topic", "create", "late")
     assert {topic["topic"]: topic["replicas"] for topic in cli.json("topic", "list")} == {"automatic": 1, "early": 1, "late": 3}
-    cli("cluster", "health", "--wait", 60)
+    cli("cluster", "health", "--wait", WAIT_SECONDS)
     added[0].kill()
     cli("topic", "create", "after-a-failure")

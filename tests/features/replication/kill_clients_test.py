@@ -24,7 +24,7 @@ from wire import Client
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
 
 KILLS = int(os.environ.get("CAIRN_ROUNDS", 4))
-PARTITIONS, RATE, PATIENCE = 6, 50, 120
+PARTITIONS, RATE = 6, 50
 DOWN_SECONDS = 1.5
 
 
@@ -63,7 +63,7 @@ class Family:
         log = read_log(self)
         judge_producer(self.producer, log)
         ends = {index: len(records) for index, records in log.items()}
-        wait_for_records(lambda: group_is_at([self.member], ends), PATIENCE, f"{self.group} at the end")
+        wait_for_records(lambda: group_is_at([self.member], ends), f"{self.group} at the end")
         self.member.check_alive()
         self.member.end()
         again = judge_group(self.group, [self.member], log)
@@ -91,7 +91,7 @@ def start_clients(cluster, ended_with_it):
             ended_with_it.callback(client.kill)
         families.append(family)
     for family in families:
-        wait_for_records(lambda: family.read() > 0, PATIENCE, f"the first records of {family.name}")
+        wait_for_records(lambda: family.read() > 0, f"the first records of {family.name}")
     return families
 
 
@@ -102,13 +102,13 @@ def all_lead(cluster, families):
 
 def victim_of(cluster, number):
     """The active controller every other time, else one that is not."""
-    active = cluster.active(seconds=PATIENCE)
+    active = cluster.active()
     others = [node for node in cluster.nodes if node is not active]
     return active if number % 2 else others[number // 2 % 2]
 
 
 def kill_one(cluster, families, number):
-    wait_until(lambda: all_lead(cluster, families), PATIENCE, "all in sync, and each leader of something")
+    wait_until(lambda: all_lead(cluster, families), "all in sync, and each leader of something")
     node = victim_of(cluster, number)
     name = f"node {node.directory.name}{', the active controller' if number % 2 else ''}"
     node.kill()
@@ -117,12 +117,12 @@ def kill_one(cluster, families, number):
     late = ""
     for family in families:
         began = time.monotonic()
-        wait_for_records(lambda: family.read() > before[family], PATIENCE, f"records for {family.name}'s group after the kill")
+        wait_for_records(lambda: family.read() > before[family], f"records for {family.name}'s group after the kill")
         if not isinstance(family.producer, Fed):
-            wait_for_records(lambda: family.producer.since(killed) > 0, PATIENCE, f"acknowledgements for {family.name}")
+            wait_for_records(lambda: family.producer.since(killed) > 0, f"acknowledgements for {family.name}")
         if time.monotonic() - began > 0.1:
             late += f", {family.name} after {time.monotonic() - killed:.1f} s"
-    node.start(seconds=PATIENCE)
+    node.start()
     print(f"killed {name}: all went on{late}", flush=True)
 
 
@@ -134,7 +134,7 @@ def test_foreign_clients_lose_nothing_while_nodes_are_killed(cluster):
         families = start_clients(cluster, ended_with_it)
         for number in range(KILLS):
             kill_one(cluster, families, number)
-        wait_until(lambda: in_sync(cluster), PATIENCE, "all in sync")
+        wait_until(lambda: in_sync(cluster), "all in sync")
         for family in families:
             family.end_producing()
         for family in families:

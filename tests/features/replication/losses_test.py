@@ -14,7 +14,6 @@ from waiting import wait_until
 pytestmark = pytest.mark.cluster(size=3)
 
 RECORDS = 300
-PATIENCE = 60
 
 
 def produce(node, topic):
@@ -30,12 +29,12 @@ def partitions(node, topic):
 
 
 def wait_for_leaders(node, topic):
-    wait_until(lambda: all(one["leader"] > 0 for one in partitions(node, topic)), PATIENCE, f"leaders of {topic}")
+    wait_until(lambda: all(one["leader"] > 0 for one in partitions(node, topic)), f"leaders of {topic}")
 
 
 def wait_for_copies(node, topic):
     whole = lambda: all(len(one["isr"]) == len(one["replicas"]) for one in partitions(node, topic))
-    wait_until(whole, PATIENCE, f"all replicas of {topic} in sync")
+    wait_until(whole, f"all replicas of {topic} in sync")
 
 
 @contextlib.contextmanager

@@ -6,9 +6,9 @@ import time
 import confluent_kafka
 
 from committed_offsets import assign_at_committed
+from waiting import WAIT_SECONDS
 
 GROUP_PARTITIONS = 6
-READ_SECONDS = 60
 
 
 class ClientThread(threading.Thread):
@@ -54,7 +54,7 @@ class Producer(ClientThread):
             self.sent += 1
             self.client.produce(self.topic, b"%d" % number, partition=0, on_delivery=self.note(number))
             self.client.poll(0.005)
-        self.client.flush(90)
+        self.client.flush(WAIT_SECONDS)
 
     def note(self, number):
         def delivered(error, message):
@@ -102,7 +102,7 @@ def read_all(cluster, topic):
                                          "enable.auto.commit": False, "enable.partition.eof": True, "fetch.wait.max.ms": 10})
     consumer.assign([confluent_kafka.TopicPartition(topic, 0, 0)])
     records = []
-    deadline = time.monotonic() + READ_SECONDS
+    deadline = time.monotonic() + WAIT_SECONDS
     while time.monotonic() < deadline:
         message = consumer.poll(1)
         if message is None:

@@ -23,7 +23,7 @@ pytestmark = [pytest.mark.cluster(size=SIZE), pytest.mark.seconds(35)]
 
 
 def exit_code(node):
-    wait_until(lambda: node.process.poll() is not None, 30, "the node's exit")
+    wait_until(lambda: node.process.poll() is not None, "the node's exit")
     return node.process.wait()
 
 
@@ -41,7 +41,7 @@ def cluster_id_of(node):
 
 def create_through_each(nodes, prefix):
     for id_, node in enumerate(nodes):
-        assert Client(node.bootstrap, 30).create_topic(f"{prefix}-{id_}") == 0
+        assert Client(node.bootstrap).create_topic(f"{prefix}-{id_}") == 0
 
 
 def replace_the_active_controller(cluster):
@@ -50,8 +50,8 @@ def replace_the_active_controller(cluster):
     active.kill()
     cluster.active(others)
     create_through_each(others, "without")
-    active.start(seconds=60)
-    assert Client(active.bootstrap, 30).create_topic("again") == 0
+    active.start()
+    assert Client(active.bootstrap).create_topic("again") == 0
 
 
 def test_three_nodes_become_one_cluster_and_forward_to_its_controller(cluster):
@@ -59,7 +59,6 @@ def test_three_nodes_become_one_cluster_and_forward_to_its_controller(cluster):
     create_through_each(cluster.nodes, "through")
 
 
-@pytest.mark.asan
 def test_one_that_wants_another_cluster_is_told(node):
     with temporary_node(start=False, node_id=9, process_roles="broker", cairn_cluster_id="MkU3OEVBNTcwNTJENDM2Qk", cairn_http_listener="",
                         controller_quorum_voters=node.settings["controller.quorum.voters"]) as stranger:
@@ -70,7 +69,6 @@ def test_one_that_wants_another_cluster_is_told(node):
         assert "cairn.cluster.id" in stranger.log_tail()
 
 
-@pytest.mark.asan
 def test_a_directory_of_another_cluster_is_refused(cluster, node):
     """At the place of a voter of three lies what was a single node."""
     node.stop()
@@ -125,16 +123,15 @@ def test_a_single_node_that_is_made_one_of_three_shares_its_vote(cluster):
     first.stop()
     first.settings["controller.quorum.voters"] = voters
     first.spawn()
-    wait_until(lambda: "cannot reach controller 2, controller 3" in first.log_tail(), 30, "word of whom it waits for")
+    wait_until(lambda: "cannot reach controller 2, controller 3" in first.log_tail(), "word of whom it waits for")
     for node in others:
         node.spawn()
     for node in cluster.nodes:
         node.await_ready()
     assert len({cluster_id_of(node) for node in cluster.nodes}) == 1
-    wait_until(lambda: "voters 3 " in Cli(others[1].bootstrap)("cluster", "quorum"), 60, "three votes")
+    wait_until(lambda: "voters 3 " in Cli(others[1].bootstrap)("cluster", "quorum"), "three votes")
 
 
-@pytest.mark.asan
 @pytest.mark.cluster(size=2, start=False, cairn_cluster_id="4L6g3nShT-eMCtK--X86sw", default_replication_factor=1, min_insync_replicas=1)
 def test_brokers_do_not_follow_a_controller_that_began_anew(cluster):
     """It has lost its disk and comes back with the same cluster id; what the broker has is the last copy."""
@@ -147,7 +144,7 @@ def test_brokers_do_not_follow_a_controller_that_began_anew(cluster):
     lost, kept = controller.directory / "data", broker.directory / "data"
     cluster.start()
     assert Client(broker.bootstrap).create_topic("kept") == 0
-    wait_for_records(lambda: Client(broker.bootstrap).produce("kept", 0, record_batch([b"value"]))[0] == 0, 30,
+    wait_for_records(lambda: Client(broker.bootstrap).produce("kept", 0, record_batch([b"value"]))[0] == 0,
                      "an acknowledgement for the new topic")
     identity = (lost / "meta.properties").read_text()
     controller.kill()

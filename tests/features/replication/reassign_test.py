@@ -21,12 +21,11 @@ from needs import need_jars
 from node_metrics import metric
 from numbered_clients import GROUP_PARTITIONS, Consumer, Producer, check_records, client_settings, partition_for
 from replica_placement import create, partition, partitions
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(30)]
 
 SETTINGS = {"size": 3, "min_insync_replicas": 1, "offsets_topic_num_partitions": GROUP_PARTITIONS}
-PATIENCE = 60
 TOPIC = "moves"
 PLACES = [[1, 2], [2, 3]]  # of its two partitions, at first
 BULK, RECORD = 8 << 20, 4096  # bytes in partition 1
@@ -84,7 +83,7 @@ class Tools:
 
     def wait_for_end(self, places):
         wait_until(lambda: all(partition(self.cluster, TOPIC, index).replicas == replicas for index, replicas in places.items()),
-                   PATIENCE, f"the end of the reassignment to {places}")
+                   f"the end of the reassignment to {places}")
         printed = self.verify(places)
         expected = ["Status of partition reassignment:",
                     *(MOVED.format(f"{TOPIC}-{index}") for index in places), *CLEARED]
@@ -100,7 +99,7 @@ def fill_bulk(cluster):
                                          "queue.buffering.max.messages": 1_000_000})
     for _ in range(BULK // RECORD):
         producer.produce(TOPIC, b"0" * RECORD, partition=1)
-    assert producer.flush(60) == 0
+    assert producer.flush(WAIT_SECONDS) == 0
 
 
 def copied(cluster, id_, index):
@@ -120,7 +119,7 @@ def scenario(cluster):
     fill_bulk(cluster)
     with (contextlib.closing(Toolbox(cluster.directory / "tools.log")) as toolbox, Producer(cluster.nodes, TOPIC) as producer,
           Consumer(cluster.nodes, TOPIC, GROUP) as consumer):
-        wait_for_records(lambda: len(producer.acknowledged) > 50 and consumer.read, PATIENCE, "the first records")
+        wait_for_records(lambda: len(producer.acknowledged) > 50 and consumer.read, "the first records")
         yield types.SimpleNamespace(cluster=cluster, tools=Tools(cluster, toolbox), producer=producer, consumer=consumer)
 
 
@@ -156,9 +155,9 @@ def test_leader_moves_off(scene):
     goal = {0: [3, 2]}
     tools.execute(dict(enumerate(PLACES)), goal)
     tools.wait_for_end(goal)
-    wait_until(lambda: partition(cluster, TOPIC)[:2] == (3, [3, 2]), PATIENCE, "leader 3 of 3, 2")
+    wait_until(lambda: partition(cluster, TOPIC)[:2] == (3, [3, 2]), "leader 3 of 3, 2")
     left = cluster.nodes[0].directory / "data" / f"{TOPIC}-0"
-    wait_until(lambda: not left.exists(), PATIENCE, f"{left} is gone")
+    wait_until(lambda: not left.exists(), f"{left} is gone")
     assert tools.reassign("--list") == ["No partition reassignments found."]
 
 
@@ -166,14 +165,14 @@ def test_coordinator_moves(scene):
     """The broker that coordinates the group leaves its partition's replicas: there is one less."""
     cluster, tools = scene.cluster, scene.tools
     index = partition_for(GROUP)
-    before = wait_until(lambda: partitions(cluster, OFFSETS), PATIENCE, f"the same {OFFSETS} on all nodes")[index]
+    before = wait_until(lambda: partitions(cluster, OFFSETS), f"the same {OFFSETS} on all nodes")[index]
     goal = [id_ for id_ in before.replicas if id_ != before.leader]
     tools.file.write_text(json.dumps(assignment({index: goal}, OFFSETS)))
     printed = tools.reassign("--execute", "--reassignment-json-file", tools.file)
     assert printed[-1] == f"Successfully started partition reassignment for {OFFSETS}-{index}", printed
-    wait_until(lambda: partition(cluster, OFFSETS, index)[:2] == (goal[0], goal), PATIENCE, f"{OFFSETS}-{index} on {goal}")
+    wait_until(lambda: partition(cluster, OFFSETS, index)[:2] == (goal[0], goal), f"{OFFSETS}-{index} on {goal}")
     read = scene.consumer.newest()
-    wait_for_records(lambda: scene.consumer.newest() > read + 500, PATIENCE, "the consumer goes on")
+    wait_for_records(lambda: scene.consumer.newest() > read + 500, "the consumer goes on")
 
 
 def test_throttled(scene):
@@ -183,13 +182,13 @@ def test_throttled(scene):
     began = time.monotonic()
     limits = tools.execute(before, goal, "--throttle", rate)
     assert limits == [f"The inter-broker throttle limit was set to {rate} B/s"], limits
-    wait_until(lambda: partition(cluster, TOPIC, 1).replicas == [1, 2, 3], PATIENCE, "the new replica")
+    wait_until(lambda: partition(cluster, TOPIC, 1).replicas == [1, 2, 3], "the new replica")
     assert tools.reassign("--list") == ["Current partition reassignments:",
                                         f"{TOPIC}-1: replicas: 1,2,3. adding: 1. removing: 3."]
     assert tools.verify(goal) == ["Status of partition reassignment:", MOVING.format(f"{TOPIC}-1")]
     refused = tools.reassign("--execute", places={0: [1, 2]}, check=False)
     assert "Cannot execute because there is an existing partition assignment." in refused[0], refused
-    wait_for_records(lambda: copied(cluster, 1, 1), PATIENCE, "the first bytes of the new replica")
+    wait_for_records(lambda: copied(cluster, 1, 1), "the first bytes of the new replica")
     time.sleep(10 if os.environ.get("CAIRN_LONG_TESTS") else 3)  # so that a rate that is too high shows
     got = copied(cluster, 1, 1)
     elapsed = time.monotonic() - began
@@ -207,7 +206,7 @@ def test_cancelled(scene):
     assert tools.reassign("--cancel", places=goal) == \
         [f"Successfully cancelled partition reassignment for: {TOPIC}-1", *CANCEL_CLEARED]
     # The order that they had before is not kept anywhere.
-    wait_until(lambda: partition(cluster, TOPIC, 1).replicas == [2, 1], PATIENCE, "the old replicas")
+    wait_until(lambda: partition(cluster, TOPIC, 1).replicas == [2, 1], "the old replicas")
     printed = tools.verify(goal)
     assert printed == ["Status of partition reassignment:",
                        f"There is no active reassignment of partition {TOPIC}-1, but replica set is 2,1 rather than 3,2.",
@@ -219,14 +218,14 @@ def test_cancelled(scene):
 def test_preferred(scene):
     cluster, tools = scene.cluster, scene.tools
     assert tools.elect("preferred", TOPIC, 0) == [f"Valid replica already elected for partitions {TOPIC}-0"]
-    cluster.nodes[2].stop(PATIENCE)
-    wait_until(lambda: partition(cluster, TOPIC).leader == 2, PATIENCE, "another leader")
-    cluster.nodes[2].start(seconds=PATIENCE)
-    wait_until(lambda: len(partition(cluster, TOPIC).isr) == 2, PATIENCE, "node 3 in sync again")
+    cluster.nodes[2].stop()
+    wait_until(lambda: partition(cluster, TOPIC).leader == 2, "another leader")
+    cluster.nodes[2].start()
+    wait_until(lambda: len(partition(cluster, TOPIC).isr) == 2, "node 3 in sync again")
     assert tools.elect("preferred", TOPIC, 0) == \
         [f"Successfully completed leader election (PREFERRED) for partitions {TOPIC}-0"]
-    wait_until(lambda: partition(cluster, TOPIC).leader == 3, PATIENCE, "leader 3")
-    wait_until(lambda: is_in_sync(cluster, TOPIC) and is_in_sync(cluster, OFFSETS), PATIENCE, "all preferred leaders in sync")
+    wait_until(lambda: partition(cluster, TOPIC).leader == 3, "leader 3")
+    wait_until(lambda: is_in_sync(cluster, TOPIC) and is_in_sync(cluster, OFFSETS), "all preferred leaders in sync")
     printed = tools.elect("preferred")
     assert len(printed) <= 1 and all("Successfully completed" in line for line in printed), printed
 
@@ -238,28 +237,28 @@ def test_unclean(scene):
     create(cluster, "risky", [[1, 2]])
     one, two, _ = cluster.nodes
     two.kill()
-    wait_until(lambda: partition(cluster, "risky").isr == [1], PATIENCE, "an ISR of one")
+    wait_until(lambda: partition(cluster, "risky").isr == [1], "an ISR of one")
     one.kill()
-    two.start(seconds=PATIENCE)
-    wait_until(lambda: partition(cluster, "risky").leader == -1, PATIENCE, "no leader")
+    two.start()
+    wait_until(lambda: partition(cluster, "risky").leader == -1, "no leader")
     assert tools.elect("unclean", "risky", 0) == \
         ["Successfully completed leader election (UNCLEAN) for partitions risky-0"]
-    wait_until(lambda: partition(cluster, "risky").leader == 2, PATIENCE, "an unclean leader")
+    wait_until(lambda: partition(cluster, "risky").leader == 2, "an unclean leader")
     counted = sum(metric(node, "kafka_controller_controllerstats_uncleanleaderelections_total") for node in cluster.nodes[1:])
     assert counted == 1, counted
     logged = [node for node in cluster.nodes[1:] if "unclean leader election" in node.log.read_text(errors="replace")]
     assert len(logged) == 1
-    one.start(seconds=PATIENCE)
-    wait_until(lambda: len(partition(cluster, "risky").isr) == 2, PATIENCE, "all in sync again")
+    one.start()
+    wait_until(lambda: len(partition(cluster, "risky").isr) == 2, "all in sync again")
 
 
 def test_every_record_is_there_once_and_in_order(scene):
     scene.producer.end()
-    wait_for_records(lambda: scene.consumer.newest() >= scene.producer.sent - 1, PATIENCE, "the consumer comes to the end")
+    wait_for_records(lambda: scene.consumer.newest() >= scene.producer.sent - 1, "the consumer comes to the end")
     scene.consumer.end()
     check_records(scene.cluster, scene.producer, scene.consumer)
     for node in scene.cluster.nodes:
-        node.stop(PATIENCE)
+        node.stop()
 
 
 @pytest.mark.long

@@ -8,7 +8,7 @@ import urllib.request
 
 import pytest
 
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import API_VERSIONS, CREATE_TOPICS, PRODUCE, Client, array, record_batch, string
 
 SHARDS, LIMIT = 16, 24  # the limit also applies to the controllers' listener
@@ -41,12 +41,12 @@ def replicate(client):
     assert response.number("h") == 0
     for index in range(SHARDS):
         body = client.produce_body("t", index, record_batch([b"x"]), timeout=2000)
-        wait_for_records(lambda produce=body: client.produce_answer(client.call(PRODUCE, 3, produce))[0] == 0, 30,
+        wait_for_records(lambda produce=body: client.produce_answer(client.call(PRODUCE, 3, produce))[0] == 0,
                          f"replication of partition {index}")
 
 
 def connections(node):
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=10) as response:
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=WAIT_SECONDS) as response:
         return int(float(re.search(r'connection_count\{listener="PLAINTEXT"\} (\S+)', response.read().decode())[1]))
 
 
@@ -56,12 +56,11 @@ def test_brokers_pass_the_limit_of_an_address(cluster):
     clients = served(leader, CLIENTS, LIMIT + 5)
     assert len(clients) == LIMIT, len(clients)
     replicate(clients[0])
-    wait_until(lambda: connections(leader) < LIMIT + 3 * SHARDS, 30, "the close of idle replication connections")
+    wait_until(lambda: connections(leader) < LIMIT + 3 * SHARDS, "the close of idle replication connections")
     beside_brokers = served(leader, BROKERS, LIMIT + RESERVE)
     assert len(beside_brokers) <= LIMIT + RESERVE - 2 * SHARDS, len(beside_brokers)
 
 
-@pytest.mark.asan
 @pytest.mark.cluster(max_connections=LIMIT)
 def test_brokers_pass_the_limit_of_the_node(cluster):
     leader = cluster.nodes[0]
@@ -81,4 +80,4 @@ def test_idle_connections_close_while_settings_change(cluster, cli):
         cli("config", "set", "broker", "default", f"follower.replication.throttled.rate={next(rates)}")
         time.sleep(0.5)
         return connections(leader) < 3 * SHARDS
-    wait_until(are_closed, 30, "the close of idle replication connections")
+    wait_until(are_closed, "the close of idle replication connections")

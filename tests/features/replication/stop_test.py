@@ -14,12 +14,12 @@ import time
 import pytest
 
 from node_metrics import metrics
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import Client, record_batch
 
 STOPS, PRODUCERS = 6, 4
 
-pytestmark = [pytest.mark.asan, pytest.mark.seconds(15)]
+pytestmark = pytest.mark.seconds(15)
 
 
 class Producer(threading.Thread):
@@ -27,7 +27,7 @@ class Producer(threading.Thread):
 
     def __init__(self, node, number):
         super().__init__(daemon=True)
-        self.client, self.number, self.acknowledged, self.refused = Client(node.bootstrap, 120), number, [], []
+        self.client, self.number, self.acknowledged, self.refused = Client(node.bootstrap), number, [], []
 
     def run(self):
         for i in range(1 << 20):
@@ -46,7 +46,7 @@ def test_what_is_stored_is_acknowledged(node):
         producers = [Producer(node, number) for number in range(PRODUCERS)]
         for producer in producers:
             producer.start()
-        wait_for_records(lambda: all(len(producer.acknowledged) >= 50 for producer in producers), 60, "acknowledgements for all")
+        wait_for_records(lambda: all(len(producer.acknowledged) >= 50 for producer in producers), "acknowledgements for all")
         node.stop()
         for producer in producers:
             producer.join()
@@ -71,7 +71,7 @@ def test_a_stopped_command_delivers_what_it_has(node, cli, insisting):
     process = subprocess.Popen(cli.command("produce", "t", "-p", "0"), stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     try:
         give_line(process, "first")
-        wait_for_records(lambda: "first" in stored(), 20, "the first line")
+        wait_for_records(lambda: "first" in stored(), "the first line")
         node.process.send_signal(signal.SIGSTOP)
         os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)  # other threads serve until one has taken the signal
         give_line(process, "last")
@@ -79,9 +79,9 @@ def test_a_stopped_command_delivers_what_it_has(node, cli, insisting):
         assert "are acknowledged; interrupt again" in process.stderr.readline()
         if insisting:
             process.terminate()
-            wait_until(lambda: process.poll() is not None, 20, "the command's exit while the broker is away")
+            wait_until(lambda: process.poll() is not None, "the command's exit while the broker is away")
         node.process.send_signal(signal.SIGCONT)
-        process.wait(60)
+        process.wait(WAIT_SECONDS)
     finally:
         process.kill()
     said = process.stderr.read()
@@ -95,7 +95,7 @@ def give_line(process, line):
     process.stdin.write(line + "\n")
     process.stdin.flush()
     unread = lambda: struct.unpack("i", fcntl.ioctl(process.stdin, termios.FIONREAD, bytes(4)))[0]  # noqa: E731
-    wait_until(lambda: unread() == 0, 10, "reading")
+    wait_until(lambda: unread() == 0, "reading")
 
 
 @pytest.mark.cluster(size=3)
@@ -111,7 +111,7 @@ def test_a_restart_of_all_nodes_is_not_reported_as_a_failure(cluster, cli):
         for node in cluster.nodes:
             node.process.terminate()
         for node in cluster.nodes:
-            node.process.wait(30)
+            node.process.wait(WAIT_SECONDS)
     cluster.start()
     for node in cluster.nodes:
         alarms = [line for line in node.log.read_text().splitlines()
@@ -125,7 +125,7 @@ def test_a_stop_does_not_wait_for_the_scrub(node, cli):
     """The pass would take more than three minutes."""
     cli("topic", "create", "t", "--partitions", 6)
     cli("perf", "produce", "t", "--records", 20_000, "--size", 1000)
-    wait_until(lambda: sum(metrics(node).get("cairn_log_scrubbed_bytes_total", {}).values()) > 300_000, 30, "the scrub")
+    wait_until(lambda: sum(metrics(node).get("cairn_log_scrubbed_bytes_total", {}).values()) > 300_000, "the scrub")
     node.stop()
 
 
@@ -133,7 +133,7 @@ def test_a_stop_does_not_wait_for_the_scrub(node, cli):
 def test_a_stopped_broker_gets_replicas_of_new_topics(cluster):
     cluster.nodes[2].stop()
     client = Client(cluster.nodes[0].bootstrap)
-    wait_until(lambda: client.create_topic("t", replicas=3) == 0, 30, "a topic with three replicas")
+    wait_until(lambda: client.create_topic("t", replicas=3) == 0, "a topic with three replicas")
 
 
 @pytest.mark.cluster(size=3)

@@ -11,8 +11,8 @@ import threading
 from cairn_process import GO_CLIENT, PYTHON, ROOT
 from chaos_clients import Member, Producer
 from kafka_process import TOOLS, java
+from waiting import WAIT_SECONDS
 
-END_SECONDS = 120
 PADDING = b"x" * 200  # kcat takes blocks of its input, however slowly they fill
 
 
@@ -45,7 +45,7 @@ class Program(threading.Thread):
     def end(self):
         self.process.terminate()
         try:
-            self.process.wait(END_SECONDS)
+            self.process.wait(WAIT_SECONDS)
         finally:
             self.kill()
 
@@ -84,7 +84,7 @@ class Fed(Producer, Program):
         self.ending.set()
         self.feeder.join(10)
         self.close_input()
-        assert self.process.wait(END_SECONDS) == 0, self.last_words()
+        assert self.process.wait(WAIT_SECONDS) == 0, self.last_words()
         complaints = [line for line in self.log.read_bytes().splitlines() if re.search(self.complaint, line)]
         assert not complaints, f"{self.name} says {complaints[0][:200]}"
         self.acknowledged = {number: (None, None) for number in range(self.sent)}
@@ -172,7 +172,7 @@ class Stream(Producer, Member, Program):
 
     def end_producing(self):
         self.close_input()
-        assert self.flushed.wait(END_SECONDS), f"the producer of {self.name} does not end"
+        assert self.flushed.wait(WAIT_SECONDS), f"the producer of {self.name} does not end"
 
 
 def go_client(identity, cluster, rate):

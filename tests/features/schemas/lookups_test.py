@@ -10,7 +10,7 @@ from schema_site import ORDER, site_with_mock
 
 from schema_registry import framed, schema_registry
 
-pytestmark = [pytest.mark.asan, pytest.mark.seconds(15)]
+pytestmark = pytest.mark.seconds(15)
 
 SHOWN = '{"n":5,"s":null}'
 

@@ -11,6 +11,7 @@ from console_client import Console
 from findings import ALONE
 from module_cluster import module_cluster
 from schema_registry import schema_registry
+from waiting import WAIT_SECONDS
 
 ORDER = {"type": "record", "name": "Order", "fields": [
     {"name": "n", "type": "int"}, {"name": "s", "type": ["null", "string"], "default": None}]}
@@ -29,7 +30,7 @@ class Site:
         producer = Producer({"bootstrap.servers": self.node.bootstrap, "message.max.bytes": 2_000_000})
         for record in records:
             producer.produce(topic, **(record if isinstance(record, dict) else {"value": record}))
-        assert producer.flush(60) == 0
+        assert producer.flush(WAIT_SECONDS) == 0
 
     def consume(self, topic, *options):
         return self.cairn.attempt("consume", topic, "--exit", "--schema-registry", self.registry.url, *options)

@@ -15,7 +15,7 @@ from findings import ALONE
 from protection import issue
 from schema_registry import framed, schema_registry
 
-pytestmark = [pytest.mark.asan, pytest.mark.seconds(15)]
+pytestmark = pytest.mark.seconds(15)
 
 NESTED = """syntax = "proto3"; package shop; message First { int32 n = 1; }
             message Second { message Inner { int64 n = 1; repeated First items = 2; } }"""

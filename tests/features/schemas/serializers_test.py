@@ -20,6 +20,7 @@ from cairn_process import run
 from findings import ALONE
 from needs import lacks_client, need_clients, skip
 from schema_registry import framed, schema_registry
+from waiting import WAIT_SECONDS
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(20), pytest.mark.cluster(shared=True, **ALONE)]
 
@@ -41,7 +42,7 @@ def write(cli, topic, *records):
     producer = Producer({"bootstrap.servers": cli.bootstrap})
     for value, headers in records:
         producer.produce(topic, value, headers=headers)
-    assert producer.flush(60) == 0
+    assert producer.flush(WAIT_SECONDS) == 0
 
 
 def decoded(cli, registry, topic):

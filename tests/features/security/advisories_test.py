@@ -16,7 +16,7 @@ from cairn_process import run
 from command_line import Cli
 from protection import ADMIN, PASSWORD, add_authorizer, cairn_as, client_settings, write_properties
 from transaction_wire import Owner, coordinator_of, write_markers
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import (
     ADD_OFFSETS_TO_TXN,
     ADD_PARTITIONS_TO_TXN,
@@ -44,7 +44,7 @@ TOPIC_DENIED, GROUP_DENIED, CLUSTER_DENIED, ID_DENIED = 29, 30, 31, 53
 INVALID_RECORD = 87
 TOPIC, BROKER = 2, 4
 
-pytestmark = [pytest.mark.cluster(start=False), pytest.mark.asan]
+pytestmark = pytest.mark.cluster(start=False)
 
 
 @contextlib.contextmanager
@@ -140,7 +140,7 @@ def test_a_record_with_a_huge_size_field_does_not_stop_the_cleaner_CVE_2026_1143
         assert client.create_topic("bad", **settings) == 0 and client.create_topic("good", **settings) == 0
         huge = record_batch([b"v"], attributes=GZIP, payload=gzip.compress(varint(2**31 - 1) + bytes(20)))
         stand_in = record_batch([b"v" * 50])
-        wait_until(lambda: client.produce("bad", 0, stand_in)[0] == 0 and client.latest_offset("good") is not None, 10, "the leaders")
+        wait_until(lambda: client.produce("bad", 0, stand_in)[0] == 0 and client.latest_offset("good") is not None, "the leaders")
         assert client.produce("bad", 0, huge)[0] == INVALID_RECORD
         node.stop()  # Kafka and earlier releases can have stored such a batch
         (node.directory / "data/bad-0" / f"{0:020}.log").write_bytes(huge[:12] + bytes(4) + huge[16:])
@@ -151,8 +151,8 @@ def test_a_record_with_a_huge_size_field_does_not_stop_the_cleaner_CVE_2026_1143
                 assert client.produce(topic, 0, record_batch([b"v" * 50], keys=[b"k"]))[0] == 0
             assert set_config(client, TOPIC, topic, "cleanup.policy", "compact")[0] == 0
             if topic == "bad":
-                wait_until(lambda: "bad-0" in node.log_tail(3) and "clean" in node.log_tail(3), 20, "the cleaner's error")
-        wait_until(lambda: len(client.read_all("good")) < 10, 20, "the cleaning of the other topic")
+                wait_until(lambda: "bad-0" in node.log_tail(3) and "clean" in node.log_tail(3), "the cleaner's error")
+        wait_until(lambda: len(client.read_all("good")) < 10, "the cleaning of the other topic")
 
 
 def test_describing_a_group_needs_the_describe_acl_CVE_2026_41115(node, cli):
@@ -215,7 +215,7 @@ def test_the_audit_log_has_denials_and_changes_but_no_secret(node, folder):
         assert "CreateAcls by User:admin from 127.0.0.1" in log and '\n{"event"' not in log, log
         assert file.stat().st_mode & 0o007 == 0
     failed = subprocess.run([*node.command(), "--override", f"cairn.audit.log={folder}/no/such/file"],
-                            capture_output=True, text=True, timeout=60)
+                            capture_output=True, text=True, timeout=WAIT_SECONDS)
     assert failed.returncode == 1 and "cairn.audit.log" in failed.stderr and "No such file" in failed.stderr, failed
 
 
@@ -227,7 +227,7 @@ def test_a_cursor_names_no_topic_that_is_hidden(node, cli):
 
         def first_page():
             return alice.call(DESCRIBE_TOPIC_PARTITIONS, 0, compact_array([]) + struct.pack(">i", 1) + b"\xff\0").data
-        page = wait_until(lambda: b"last" in (found := first_page()) and found, 10, "a cursor to the next visible topic")
+        page = wait_until(lambda: b"last" in (found := first_page()) and found, "a cursor to the next visible topic")
         assert b"first" in page and b"hidden" not in page, page
 
 
@@ -244,5 +244,5 @@ def test_unauthenticated_connections_are_limited_per_host(node):
         assert is_served(Client(node.address, source="127.0.0.2")) and all(map(is_served, known))
         for client in anonymous:
             client.close()
-        wait_until(lambda: is_served(Client(node.address)), 5, "the acceptance of a new connection")
+        wait_until(lambda: is_served(Client(node.address)), "the acceptance of a new connection")
         assert "cairn.max.connections.before.login.per.ip" in node.log_tail()

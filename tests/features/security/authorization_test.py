@@ -46,7 +46,6 @@ def test_an_acl_allows_only_what_it_names(node, folder):
     node.stop()
 
 
-@pytest.mark.asan
 def test_a_consumer_stops_when_its_acl_is_removed(node, folder):
     users = Users(folder, add_authorizer(node, alice="wonder"), alice="wonder")
     node.start()
@@ -56,11 +55,11 @@ def test_a_consumer_stops_when_its_acl_is_removed(node, folder):
     output = folder / "consumed"
     with consuming(users.files["alice"], users.bootstrap, "t", output) as consumer:
         users.run("admin", "produce", "t", stdin="before\n")
-        wait_for_records(lambda: output.read_text() == "before\n", 30, "the delivery of the first record")
+        wait_for_records(lambda: output.read_text() == "before\n", "the delivery of the first record")
         users.run("admin", "acl", "remove", *rule)
         users.run("admin", "produce", "t", stdin="on its way\n")  # completes a fetch that was authorized earlier
         users.run("admin", "produce", "t", stdin="after\n")
-        wait_until(lambda: consumer.poll() is not None or "after" in output.read_text(), 20, "the exit of the consumer")
+        wait_until(lambda: consumer.poll() is not None or "after" in output.read_text(), "the exit of the consumer")
         assert "after" not in output.read_text() and consumer.returncode != 0
     node.stop()
 
@@ -73,7 +72,7 @@ def test_acls_apply_at_every_node(cluster, folder):
     users.run("admin", "topic", "create", "t", "--partitions", 3)
     users.run("admin", "acl", "allow", "--principal", "alice", "--operation", "All", "--topic", "t")
     users.run("admin", "acl", "allow", "--principal", "alice", "--operation", "All", "--transactional-id", "x")
-    wait_until(lambda: users.attempt("alice", "produce", "t", stdin="first\n")[0] == 0, 10, "the ACL at every broker")
+    wait_until(lambda: users.attempt("alice", "produce", "t", stdin="first\n")[0] == 0, "the ACL at every broker")
     users.run("alice", "produce", "t", "--transactional-id", "x", stdin="second\n")
     users.assert_denied("alice", "produce", "t", "--transactional-id", "y", stdin="third\n")
     cluster.nodes[1].kill()
@@ -101,4 +100,4 @@ def test_each_broker_creates_topics_as_its_own_principal(folder):
             client.socket = trust.wrap_socket(client.socket, server_hostname="localhost")
             client.log_in(ADMIN, PASSWORD)
             client.call(METADATA, 4, array([string(f"requested-at-{number}")]) + b"\1")
-            wait_until(lambda: partitions_if_known(client, f"requested-at-{number}"), 10, "the topic")
+            wait_until(lambda: partitions_if_known(client, f"requested-at-{number}"), "the topic")

@@ -33,10 +33,10 @@ def test_a_renewed_pair_is_loaded_and_half_a_pair_is_not(cluster, node, folder, 
     cluster.start()
     assert is_trusted_by(first) and not is_trusted_by(second)
     mount(second, "tls.crt")
-    wait_until(lambda: "the private key does not match" in node.log.read_text(), 60, "the rejection of half a pair")
+    wait_until(lambda: "the private key does not match" in node.log.read_text(), "the rejection of half a pair")
     assert is_trusted_by(first)
     mount(second, "tls.key")
-    wait_until(lambda: is_trusted_by(second), 60, "the use of the new certificate")
+    wait_until(lambda: is_trusted_by(second), "the use of the new certificate")
 
 
 @pytest.mark.cluster(start=False)

@@ -52,10 +52,10 @@ def test_a_token_authenticates_as_its_owner_until_it_expires(node, folder):
         """On a busy machine the token can expire before its first use."""
         users.create_token("alice", "short", "--hours", 2 / HOUR)
         return users.attempt("short", "topic", "list")[0] == 0
-    wait_until(authenticates_with_a_short_token, 30, "a login within a token's lifetime of two seconds")
+    wait_until(authenticates_with_a_short_token, "a login within a token's lifetime of two seconds")
     time.sleep(2)
     users.assert_fails("short", "topic", "list", why="invalid credentials")
-    wait_until(lambda: users.run("admin", "token", "list", "--json") == "[]\n", 10, "the sweep of expired tokens")
+    wait_until(lambda: users.run("admin", "token", "list", "--json") == "[]\n", "the sweep of expired tokens")
     node.stop()
 
 
@@ -72,7 +72,7 @@ def test_a_token_is_known_to_all_nodes(cluster, folder):
         users.bootstrap = at
         token = users.create_token("alice", f"holder{number}")
         for other in addresses:
-            wait_until(lambda: cairn_as(users.files[f"holder{number}"], other, "topic", "list")[0] == 0, 5, "the token")
+            wait_until(lambda: cairn_as(users.files[f"holder{number}"], other, "topic", "list")[0] == 0, "the token")
         users.run(f"holder{number}", "produce", "t", stdin=f"{number}\n")
         users.assert_fails(f"holder{number}", "token", "renew", token, why="DELEGATION_TOKEN_REQUEST_NOT_ALLOWED")
         users.run("alice", "token", "expire", token)
@@ -80,7 +80,6 @@ def test_a_token_is_known_to_all_nodes(cluster, folder):
         node.stop()
 
 
-@pytest.mark.asan
 def test_an_envelope_states_whether_its_client_used_a_token(node):
     """The test acts as a broker that forwards the request without checking it."""
     add_authorizer(node, alice="wonder")

@@ -77,7 +77,7 @@ def outputs(tools, cluster):
     for step in STEPS.strip().splitlines():
         user, *words = step.format(*secrets, *["?"] * (2 - len(secrets))).split()
         if "--describe" in words:  # Kafka's brokers receive a new token asynchronously
-            wait_until(lambda: count_tokens(tools, address, files) == 3, 20, "the tokens' arrival at the broker")
+            wait_until(lambda: count_tokens(tools, address, files) == 3, "the tokens' arrival at the broker")
         status, text = tools.run("delegation-tokens", "--bootstrap-server", address, "--command-config", files[user], *words)
         if "--create" in words and status == 0 and len(secrets) < 2:
             name, secret = created(text)
@@ -125,7 +125,7 @@ def test_console_clients_use_a_token_until_it_expires(tools, cluster):
     read = run_tool("console-consumer", "token", "--topic", "t", "--from-beginning", "--max-messages", 2, "--timeout-ms", 30000)
     assert read.count("by token") == 2, read
     run_tool("delegation-tokens", "alice", "--expire", "--expiry-time-period", "-1", "--hmac", secret, at=addresses[2])
-    wait_until(rejects_the_token, 10, "the expiry of the token at another node")
+    wait_until(rejects_the_token, "the expiry of the token at another node")
     for node in cluster.nodes:
         assert secret not in node.log.read_text(), "a secret in the log"
         node.stop()

@@ -10,6 +10,7 @@ from kafka_process import tool
 from kerberos_realm import LOCALHOST_SERVICE, REALM, SERVICE, kerberos_login, running_realm
 from needs import need_clients, need_jars
 from protection import cairn_as, carries_records_over_a_kill, secure_cluster
+from waiting import WAIT_SECONDS
 from wire import Client
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(start=False), pytest.mark.seconds(25)]
@@ -54,18 +55,16 @@ def test_clients_authenticate_as_the_principals_that_the_rules_produce(realm, no
     assert "User:ETL-1 may not Create Topic:mine" in node.log_tail()
 
 
-@pytest.mark.asan
 @pytest.mark.parametrize("keytab, cause", [("missing", "missing.keytab"), ("alice", "kafka/127.0.0.1")])
 def test_an_unusable_keytab_prevents_the_start(realm, node, folder, monkeypatch, keytab, cause):
     # In MIT Kerberos 1.20 and 1.21, a failed gss_acquire_cred_from leaks a principal that the caller never receives.
     (folder / "leaks").write_text("leak:^krb5_copy_principal$\n")
     monkeypatch.setenv("LSAN_OPTIONS", f"suppressions={folder / 'leaks'}:print_suppressions=0", prepend=":")
     add_listener(node, realm.module(keytab, SERVICE))
-    failed = subprocess.run(node.command(), capture_output=True, text=True, timeout=60)
+    failed = subprocess.run(node.command(), capture_output=True, text=True, timeout=WAIT_SECONDS)
     assert failed.returncode == 1 and "cannot be used" in failed.stderr and cause in failed.stderr, failed.stderr
 
 
-@pytest.mark.asan
 def test_a_failed_login_reports_its_cause(realm, node, folder):
     add_listener(node, realm.module("service", LOCALHOST_SERVICE))
     node.settings["sasl.kerberos.principal.to.local.rules"] = "RULE:[1:$1](alice)"

@@ -6,7 +6,7 @@ import pytest
 from cairn_process import CACHE, CAIRND
 from needs import skip
 from protection import ADMIN, MODULES, PASSWORD, cairn_as, client_settings, issue, jaas, secure_everywhere, write_properties
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 RELEASED = CACHE / "cairn-5b542d8/bin/cairnd"
 SCRAM = "SCRAM-SHA-512"
@@ -58,8 +58,8 @@ class Operator:
         for node in self.nodes:
             node.stop()
             node.program = CAIRND
-            node.start(seconds=60)
-            self.call(admin, "cluster", "health", "--wait", 45)
+            node.start()
+            self.call(admin, "cluster", "health", "--wait", WAIT_SECONDS)
             self.written.append(str(len(self.written)))
             self.call(writer or admin, "produce", "t", stdin=self.written[-1] + "\n")
         assert sorted(self.call(admin, "consume", "t", "--exit").split(), key=int) == self.written
@@ -98,12 +98,12 @@ def test_the_login_is_rotated_while_the_cluster_serves(cluster):
     assert before and operator.rejected_logins() == before, operator.rejected_logins()
     assert operator.is_rejected(operator.login(*old))
     # The command warns about a broker that needs over 3 s, and omits its logins.
-    wait_until(lambda: "cairn-node-2" in operator.call(admin, "user", "list"), 60, "the new login in the list of users")
+    wait_until(lambda: "cairn-node-2" in operator.call(admin, "user", "list"), "the new login in the list of users")
     # With all nodes stopped, the password changes in one step.
     cluster.kill()
     operator.configure(on_both_listeners("scram-sha-512.sasl.jaas.config", jaas(SCRAM, new[0], "third-secret")))
     cluster.start()
-    operator.call(admin, "cluster", "health", "--wait", 45)
+    operator.call(admin, "cluster", "health", "--wait", WAIT_SECONDS)
     assert operator.is_rejected(operator.login(*new))
 
 

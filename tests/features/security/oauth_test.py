@@ -16,7 +16,7 @@ from identity_provider import EXPECTED, MODULE, SECRET, Provider
 from kafka_process import tool
 from needs import need_jars
 from protection import cairn_as, carries_records_over_a_kill, issue, running, secure_cluster, write_properties
-from waiting import TimedOut, wait_until
+from waiting import WAIT_SECONDS, TimedOut, wait_until
 from wire import API_VERSIONS, Client
 
 ALGORITHMS = [f"{kind}{bits}" for kind in ("RS", "PS", "ES") for bits in (256, 384, 512)] + ["EdDSA"]
@@ -70,7 +70,6 @@ def test_foreign_clients_authenticate(provider, node, folder):
     assert code != 0 and "HTTP 401, the provider returned the error invalid_client" in errors and "guess" not in errors, errors
 
 
-@pytest.mark.asan
 def test_each_algorithm_is_verified_and_each_rejection_is_logged_with_its_cause(provider, node):
     add_listener(node, f"{provider.url}/keys").start()
     for algorithm in ALGORITHMS:
@@ -85,13 +84,12 @@ def test_each_algorithm_is_verified_and_each_rejection_is_logged_with_its_cause(
                           ({"exp": now - 60}, "it expired"), ({"nbf": now + 600}, "not valid yet")):
         token = provider.mint(**claims)
         assert not authenticate_with(node, token) and cause in node.log_tail(1) and token not in node.log_tail(), claims
-    client, lasts = wait_until(lambda: authenticate_with(node, provider.mint(exp=int(time.time()) + 2)), 30, "a login with a short token")
+    client, lasts = wait_until(lambda: authenticate_with(node, provider.mint(exp=int(time.time()) + 2)), "a login with a short token")
     time.sleep(lasts / 1000 + 0.1)
     with pytest.raises(ConnectionError):
         client.call(API_VERSIONS, 0, b"")
 
 
-@pytest.mark.asan
 def test_a_node_rejects_tokens_without_keys_and_fetches_new_keys(node, folder):
     provider = Provider(issue(folder / "https", "provider", "127.0.0.1"))
     trust = f'ssl.truststore.location="{provider.tls["ssl.truststore.location"]}"'
@@ -103,10 +101,10 @@ def test_a_node_rejects_tokens_without_keys_and_fetches_new_keys(node, folder):
         assert "all tokens are rejected" in node.log_tail() and not authenticate_with(node, of_old_key)
         with provider:
             first = provider.mint()
-            wait_until(lambda: authenticate_with(node, first), 10, "the keys")
+            wait_until(lambda: authenticate_with(node, first), "the keys")
             provider.get("/rotate")
             second, fetches = provider.mint(), provider.get("/counts")["/keys"]
-            wait_until(lambda: authenticate_with(node, second), 10, "the new keys")
+            wait_until(lambda: authenticate_with(node, second), "the new keys")
             began = time.monotonic()
             assert not authenticate_with(node, first), "a token of a revoked key is accepted"
             for _ in range(20):
@@ -118,7 +116,6 @@ def test_a_node_rejects_tokens_without_keys_and_fetches_new_keys(node, folder):
         assert "certificate problem" in untrusting.log_tail() and not authenticate_with(untrusting, provider.mint())
 
 
-@pytest.mark.asan
 def test_keys_come_through_a_proxy_a_redirect_and_an_interim_response(provider, node):
     class Proxy(http.server.BaseHTTPRequestHandler):
         def do_GET(self):  # noqa: N802
@@ -145,7 +142,7 @@ def test_keys_and_tokens_may_be_files(provider, node, folder):
     for text, cause in ((None, "no such file"), ("<html>", "not a JSON Web Key Set")):
         if text:
             keys.write_text(text)
-        failed = subprocess.run(node.command(), capture_output=True, text=True, timeout=20)
+        failed = subprocess.run(node.command(), capture_output=True, text=True, timeout=WAIT_SECONDS)
         assert failed.returncode == 1 and cause in failed.stderr, failed.stderr
     keys.write_text(json.dumps(provider.get("/keys"), indent=1).replace("\n", "\r\n"), encoding="utf-16")
     token.write_text(provider.mint() + "\r\n", encoding="utf-8-sig")
@@ -154,7 +151,7 @@ def test_keys_and_tokens_may_be_files(provider, node, folder):
     with running(node):
         assert cairn_as(properties, node.address, "topic", "list")[0] == 0
         keys.write_text('{"keys": []}')
-        wait_until(lambda: "rejected the token" in cairn_as(properties, node.address, "topic", "list")[2], 10, "the revocation")
+        wait_until(lambda: "rejected the token" in cairn_as(properties, node.address, "topic", "list")[2], "the revocation")
 
 
 def keeps_its_connection_while_tokens_expire(node, provider, folder):
@@ -170,7 +167,7 @@ def keeps_its_connection_while_tokens_expire(node, provider, folder):
         time.sleep(0.1)
         if number in (20, 75, 129):  # a new connection would have a new inode
             connections.add(connections_of(writer, node.address))
-    errors = writer.communicate(timeout=20)[1]
+    errors = writer.communicate(timeout=WAIT_SECONDS)[1]
     assert writer.returncode == 0, errors
     tokens, seconds = provider.get("/counts")["/token"] - tokens_before, time.monotonic() - began
     read = cairn_as(properties, node.address, "consume", "t", "--from-beginning", "--exit")[1]

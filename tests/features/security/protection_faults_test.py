@@ -16,7 +16,7 @@ import pytest
 from cairn_process import CAIRN, run
 from needs import go_without, lacks_client, need_clients
 from protection import MODULES, add_all_kinds, add_authorizer, cairn_as, client_settings, issue, jaas, running, write_properties
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import METADATA, Client, array, compact, compact_array, crc32c
 
 SCRAM = "SCRAM-SHA-256"
@@ -32,7 +32,8 @@ def with_all_listeners(node, **settings):
 
 
 def cairn(node, *words, stdin=None):
-    return subprocess.run([CAIRN, "-b", node.bootstrap, *map(str, words)], input=stdin, capture_output=True, timeout=60, check=False)
+    return subprocess.run([CAIRN, "-b", node.bootstrap, *map(str, words)], input=stdin, capture_output=True, timeout=WAIT_SECONDS,
+                          check=False)
 
 
 def logs_in(node, mechanism, user, password):
@@ -57,12 +58,11 @@ def is_served(node, version=None, certificate=None):
 
 
 def start_error(node):
-    done = subprocess.run(node.command(), capture_output=True, text=True, timeout=30, check=False)
+    done = subprocess.run(node.command(), capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
     assert done.returncode == 1, done.stderr
     return done.stderr
 
 
-@pytest.mark.asan
 def test_only_users_of_the_metadata_log_in_with_scram(node):
     sample = {"listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config": jaas(SCRAM, "root", "sample", gone="x")}
     with running(with_all_listeners(node, **sample)):
@@ -77,7 +77,6 @@ def test_only_users_of_the_metadata_log_in_with_scram(node):
         assert len(salt_of("unknown")) == len(salt_of("admin")) and salt_of("unknown") == salt_of("unknown")
 
 
-@pytest.mark.asan
 def test_users_are_listed_and_their_removal_is_final(node):
     with running(with_all_listeners(node)):
         listed = {(user["user"], user["mechanism"]) for user in json.loads(cairn(node, "user", "list", "--json").stdout)}
@@ -97,7 +96,6 @@ def test_users_are_listed_and_their_removal_is_final(node):
         assert left.returncode == 1 and b"sasl.jaas.config" in left.stderr, left
 
 
-@pytest.mark.asan
 def test_dynamic_settings_are_validated_and_apply_from_the_first_connection(node):
     with running(with_all_listeners(node)):
         def change(setting):
@@ -106,7 +104,7 @@ def test_dynamic_settings_are_validated_and_apply_from_the_first_connection(node
         assert missing.returncode == 1 and b"cannot be read" in missing.stderr, missing
         plain = f'{MODULES["PLAIN"]} required user_carol="new";'
         assert change(f"listener.name.sasl_plaintext.plain.sasl.jaas.config={plain}").returncode == 0
-        wait_until(lambda: logs_in(node, "PLAIN", "carol", "new"), 10, "the dynamic login")
+        wait_until(lambda: logs_in(node, "PLAIN", "carol", "new"), "the dynamic login")
         assert is_served(node) and change("listener.name.ssl.ssl.client.auth=required").returncode == 0
         node.stop()
         node.start()
@@ -122,7 +120,7 @@ def test_an_expired_certificate_does_not_replace_a_valid_one(node):
             "-keystore", store, "-storepass", "secret")
         pem = run("openssl", "pkcs12", "-in", store, "-passin", "pass:secret", "-nodes")
         pathlib.Path(node.settings["ssl.keystore.location"]).write_text(pem)
-        wait_until(lambda: b"expired on" in cairn(node, "cluster", "health").stdout, 20, "the report of the certificate")
+        wait_until(lambda: b"expired on" in cairn(node, "cluster", "health").stdout, "the report of the certificate")
         assert is_served(node)
 
 
@@ -135,7 +133,6 @@ def test_a_tls_version_without_a_listed_suite_is_disabled(node, suite, version, 
 
 
 @pytest.mark.with_clients
-@pytest.mark.asan
 def test_stores_are_read_as_java_reads_them(node):
     need_clients("keytool", "openssl")
     with_all_listeners(node)
@@ -207,7 +204,7 @@ def test_names_that_match_no_client_are_corrected_or_reported(node):
             assert added.returncode == 0 and added.stdout.startswith(b"added ACL: User:dora is allowed"), added
             warnings[host] = added.stderr
         assert b"--host localhost is not an IP address" in warnings["localhost"] and not warnings["127.0.0.1"], warnings
-        wait_until(lambda: "by-address" in cairn_as(dora, address, "topic", "list")[1], 10, "the corrected principal's access")
+        wait_until(lambda: "by-address" in cairn_as(dora, address, "topic", "list")[1], "the corrected principal's access")
         assert "by-name" not in cairn_as(dora, address, "topic", "list")[1]
 
 
@@ -226,7 +223,6 @@ def test_the_chain_of_a_key_entry_is_not_trusted(node):
         assert not is_served(node, certificate=issue(node.directory / "other", "sibling", "localhost")["ssl.keystore.location"])
 
 
-@pytest.mark.asan
 def test_a_close_notify_after_a_request_closes_the_connection(node):
     with running(with_all_listeners(node)):
         incoming, outgoing, peer = ssl.MemoryBIO(), ssl.MemoryBIO(), Client(node.addresses["SSL"]).socket

@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from waiting import TimedOut, wait_until
+from waiting import WAIT_SECONDS, TimedOut, wait_until
 from wire import CREATE_TOPICS, FETCH, METADATA, PRODUCE, Client, array, compact, compact_array, record_batch, string
 
 RATE = 100_000
@@ -62,7 +62,6 @@ def test_a_producer_is_not_served_during_its_throttle_time(node, cli):
     assert produce(other, 5 * RATE, "slow") == 0
 
 
-@pytest.mark.asan
 def test_a_quota_applies_to_all_connections_of_its_client_and_to_no_other_client(node, cli):
     slow, other = Client(node.bootstrap), Client(node.bootstrap)
     assert slow.create_topic("t") == 0
@@ -107,7 +106,7 @@ def test_consumers_that_share_a_quota_use_it_and_take_turns(node, cli):
     for _ in range(4):
         produce(clients[0], rate // 2, "writer")
     cli("quota", "set", "--client-id", "group", f"consumer_byte_rate={rate}")
-    turns, deadline = [], time.monotonic() + 30
+    turns, deadline = [], time.monotonic() + WAIT_SECONDS
 
     def consume(member):
         while len(turns) < 3 * members and time.monotonic() < deadline:
@@ -175,7 +174,6 @@ def test_the_command_retries_after_the_throttle_time(cli):
         cli("topic", "create", name, "--partitions", "10")
 
 
-@pytest.mark.asan
 def test_the_connection_rate_of_an_address_is_limited(node, cli):
     cli("quota", "set", "--ip", "127.0.0.1", "connection_creation_rate=3")
 
@@ -187,8 +185,8 @@ def test_the_connection_rate_of_an_address_is_limited(node, cli):
         return True
     served = sum(is_served() for _ in range(10))
     assert served > 2, served
-    wait_until(lambda: served < 10 or not is_served(), 30, "the rejection of a connection")
-    wait_until(lambda: "connection_creation_rate" in node.log.read_text(), 10, "the log line")
+    wait_until(lambda: served < 10 or not is_served(), "the rejection of a connection")
+    wait_until(lambda: "connection_creation_rate" in node.log.read_text(), "the log line")
     time.sleep(1)  # the quota recovers, so that the command can connect
     cli("quota", "remove", "--ip", "127.0.0.1")
 

@@ -12,7 +12,7 @@ import pytest
 from background_consumer import consuming
 from cairn_process import CAIRN, CAIRND, run
 from protection import add_all_kinds, cairn_as, carries_records_over_a_kill, client_settings, issue, secure_cluster, write_properties
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(30)]
 
@@ -38,7 +38,6 @@ def test_each_protocol_and_mechanism_authenticates_its_users(node, folder):
     node.stop()
 
 
-@pytest.mark.asan
 def test_a_rejected_client_reports_the_cause(node, folder):
     start_with_all_listeners(node)
 
@@ -56,7 +55,6 @@ def test_a_rejected_client_reports_the_cause(node, folder):
     node.stop()
 
 
-@pytest.mark.asan
 def test_a_client_reports_a_protocol_mismatch(node, folder):
     start_with_all_listeners(node)
     plain = write_properties(folder / "plain.properties", {"security.protocol": "PLAINTEXT"})
@@ -72,21 +70,19 @@ def test_a_client_reports_a_protocol_mismatch(node, folder):
     node.stop()
 
 
-@pytest.mark.asan
 def test_nothing_is_served_before_the_login(node):
     start_with_all_listeners(node)
     host, port = node.ports["SASL_PLAINTEXT"].split(":")
     metadata = bytes.fromhex("0000000f" "0003" "0001" "00000001" "0001" "74" "ffffffff")
-    with socket.create_connection((host, int(port)), 10) as connection:
+    with socket.create_connection((host, int(port)), WAIT_SECONDS) as connection:
         connection.sendall(metadata)
         assert connection.recv(100) == b"", "a response before authentication"
-    with socket.create_connection((host, int(port)), 10) as connection:
+    with socket.create_connection((host, int(port)), WAIT_SECONDS) as connection:
         connection.sendall((600_000).to_bytes(4, "big"))
         assert connection.recv(100) == b"", "a frame above sasl.server.max.receive.size"
     node.stop()
 
 
-@pytest.mark.asan
 def test_clients_are_identified_by_their_certificates(node, folder):
     more = {"ssl.client.auth": "required", "ssl.principal.mapping.rules": r"RULE:^CN=(\\w+)$/$1/U"}
     start_with_all_listeners(node, **more)
@@ -106,11 +102,10 @@ def test_clients_are_identified_by_their_certificates(node, folder):
 def shown_certificate(address, ca):
     host, port = address.split(":")
     context = ssl.create_default_context(cafile=ca)
-    with socket.create_connection((host, int(port)), 10) as plain, context.wrap_socket(plain, server_hostname=host) as secure:
+    with socket.create_connection((host, int(port)), WAIT_SECONDS) as plain, context.wrap_socket(plain, server_hostname=host) as secure:
         return secure.getpeercert()["serialNumber"], secure.version()
 
 
-@pytest.mark.asan
 def test_a_new_certificate_needs_no_restart(node, folder):
     start_with_all_listeners(node)
     ca = node.trust["ssl.truststore.location"]
@@ -120,15 +115,15 @@ def test_a_new_certificate_needs_no_restart(node, folder):
     output = folder / "consumed"
     with consuming(properties, at, "t", output):
         assert cairn_as(properties, at, "produce", "t", stdin="before\n")[0] == 0
-        wait_for_records(lambda: output.read_text() == "before\n", 30, "the delivery of the first record")
+        wait_for_records(lambda: output.read_text() == "before\n", "the delivery of the first record")
         before = shown_certificate(at, ca)
         assert before[1] == "TLSv1.3"
         issue(node.directory, "broker", "localhost", "127.0.0.1")
-        wait_until(lambda: shown_certificate(at, ca) != before, 15, "the new certificate")
+        wait_until(lambda: shown_certificate(at, ca) != before, "the new certificate")
         assert cairn_as(properties, at, "produce", "t", stdin="after\n")[0] == 0
-        wait_for_records(lambda: output.read_text() == "before\nafter\n", 30, "the delivery over the open connection")
+        wait_for_records(lambda: output.read_text() == "before\nafter\n", "the delivery over the open connection")
     pathlib.Path(node.settings["ssl.keystore.location"]).write_text("no certificate")
-    wait_until(lambda: "keeping the current certificates" in node.log_tail(), 15, "the warning")
+    wait_until(lambda: "keeping the current certificates" in node.log_tail(), "the warning")
     assert cairn_as(properties, at, "topic", "list")[0] == 0
     node.stop()
 
@@ -155,7 +150,7 @@ def test_one_option_secures_a_local_cluster(folder):
     place = folder / "local"
 
     def local(*words):
-        return subprocess.run([CAIRN, "local", *words, "--directory", place], capture_output=True, text=True, timeout=120,
+        return subprocess.run([CAIRN, "local", *words, "--directory", place], capture_output=True, text=True, timeout=WAIT_SECONDS,
                               env={**os.environ, "CAIRN_COMMAND_CONFIG": "", "CAIRN_BOOTSTRAP": ""})
     started = local("start", "--secure", "--brokers", "1", "--port", "0")
     assert started.returncode == 0, started.stdout + started.stderr
@@ -165,7 +160,7 @@ def test_one_option_secures_a_local_cluster(folder):
         bootstrap = exports["CAIRN_BOOTSTRAP"]
         assert cairn_as(exports["CAIRN_COMMAND_CONFIG"], bootstrap, "topic", "create", "t")[0] == 0
         anonymous = subprocess.run([CAIRN, "-b", bootstrap, "--timeout", "3", "topic", "list"], capture_output=True, text=True,
-                                   timeout=30)
+                                   timeout=WAIT_SECONDS)
         assert anonymous.returncode != 0, anonymous.stdout
         explained = cairn_as(exports["CAIRN_COMMAND_CONFIG"], bootstrap, "acl", "explain", "--principal", "alice", "--operation", "Read",
                              "--topic", "t")
@@ -182,7 +177,7 @@ def test_one_option_secures_a_local_cluster(folder):
 @pytest.mark.parametrize("mechanism", ["PLAIN", "GSSAPI", "OAUTHBEARER"])
 def test_formatting_rejects_a_first_user_of_another_mechanism_than_scram(node, mechanism):
     done = subprocess.run([CAIRN, "kafka-storage", "format", "-t", "Y2Fpcm4tdGVzdC1rYWZrYQ", "-c", node.command()[-1], "--add-scram",
-                           f"{mechanism}=[name=first,password=wonder]"], capture_output=True, text=True, timeout=20)
+                           f"{mechanism}=[name=first,password=wonder]"], capture_output=True, text=True, timeout=WAIT_SECONDS)
     assert done.returncode > 0 and "write SCRAM-SHA-512=" in done.stdout + done.stderr, done
     assert not (node.directory / "data/meta.properties").exists()
 
@@ -191,7 +186,7 @@ def test_formatting_a_directory_creates_the_first_user(node, folder):
     address, _ = add_all_kinds(node, folder)
     properties = node.command()[-1]
     done = subprocess.run([CAIRN, "kafka-storage", "format", "-t", "Y2Fpcm4tdGVzdC1rYWZrYQ", "-c", properties, "--add-scram",
-                           "SCRAM-SHA-256=[name=first,password=wonder]"], capture_output=True, text=True, timeout=20)
+                           "SCRAM-SHA-256=[name=first,password=wonder]"], capture_output=True, text=True, timeout=WAIT_SECONDS)
     assert done.returncode == 0, done.stderr
     node.start()
     for password, wanted in (("wonder", 0), ("guess", 1)):
@@ -207,7 +202,7 @@ def test_settings_that_cannot_protect_are_rejected(folder):
                     "security.inter.broker.protocol": "SSL", "cairn.http.listener": "",
                     **{key.replace("__", "-").replace("_", "."): value for key, value in settings.items()}}
         words = [word for key, value in settings.items() for word in ("--override", f"{key}={value}")]
-        done = subprocess.run([CAIRND, *words], capture_output=True, text=True, timeout=20)
+        done = subprocess.run([CAIRND, *words], capture_output=True, text=True, timeout=WAIT_SECONDS)
         lines = done.stderr.splitlines()
         assert done.returncode == 1 and len(lines) == 1, done.stderr
         assert "secret" not in lines[0], lines[0]
@@ -227,5 +222,5 @@ def test_settings_that_cannot_protect_are_rejected(folder):
     words = {key: value for key, value in (sasl | {"sasl.enabled.mechanisms": "PLAIN"} | bad).items()}
     done = subprocess.run([CAIRND, *[word for key, value in words.items() for word in ("--override", f"{key}={value}")],
                            "--override", f"log.dirs={folder / 'rejected'}", "--override", "cairn.http.listener="],
-                          capture_output=True, text=True, timeout=20)
+                          capture_output=True, text=True, timeout=WAIT_SECONDS)
     assert done.returncode == 1 and "semicolon" in done.stderr and "secret" not in done.stderr, done.stderr

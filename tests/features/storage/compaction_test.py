@@ -15,7 +15,7 @@ from crash_load import Writers, rounds, seed_random
 from log_files import check_with_kafka
 from needs import need_jars
 from transcripts import assert_same_as_kafka, kafka_transcript
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import GZIP, INIT_PRODUCER_ID, NOT_LEADER_OR_FOLLOWER, Client, record_batch, records, string
 
 KEYS = 60
@@ -41,7 +41,7 @@ def next_offset(data):
 def read_all(client, topic, partition=0):
     """{offset: (key, value)} of the whole log, and where it ends."""
     found, offset = {}, 0
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + WAIT_SECONDS
     while True:
         code, high_watermark, data = client.fetch(topic, partition, offset)
         if code == NOT_LEADER_OR_FOLLOWER and time.monotonic() < deadline:  # its log still recovers
@@ -67,7 +67,7 @@ def new_producer_id(client):
         answer.take(4)
         code, producer = answer.number("h"), (answer.number("q"), answer.number("h"))
         return producer if code == 0 else None
-    return wait_until(given, 20, "a producer id")
+    return wait_until(given, "a producer id")
 
 
 def write_keys(client, partition, acknowledged, sent):
@@ -109,7 +109,6 @@ def cleanings(node):
 
 
 @pytest.mark.cluster(log_cleaner_backoff_ms=5, log_cleaner_io_max_bytes_per_second=1 << 20)
-@pytest.mark.asan
 def test_killed_while_it_cleans(node):
     """The cleaner is slow enough to be met in the middle of its work."""
     seed_random()
@@ -124,9 +123,9 @@ def test_killed_while_it_cleans(node):
     acknowledged[0][0] = (b"lone", b"1")
     for round_ in range(kills):
         writers = Writers(node.bootstrap, partitions, lambda own, p: write_keys(own, p, acknowledged[p], sent[p]))
-        wait_for_records(lambda: all(acknowledged), 60, "a record in each partition")
+        wait_for_records(lambda: all(acknowledged), "a record in each partition")
         if round_ % 2:  # else a loaded machine may never get to the end of one
-            wait_until(lambda before=cleanings(node): cleanings(node) > before, 60, "a log to be cleaned")
+            wait_until(lambda before=cleanings(node): cleanings(node) > before, "a log to be cleaned")
         time.sleep(random.uniform(0.1, 1.2))
         node.kill()
         writers.join()
@@ -147,7 +146,7 @@ def test_killed_while_it_cleans(node):
 def tombstones_go(client, seen, acknowledged, sent):
     """Those of before the last record of this moment; new records keep the cleaner busy."""
     bound = [max(each) for each in acknowledged]
-    deadline = time.monotonic() + 60
+    deadline = time.monotonic() + WAIT_SECONDS
     while True:
         old = 0
         for p, end in enumerate(bound):
@@ -169,7 +168,7 @@ def write_rounds(client, topic, codec):
     """The last record is alone in the active segment, so all before it is compacted."""
     assert client.create_topic(topic, delete_retention_ms=600000, **ALWAYS_DUE) == 0
     producer, sequence = new_producer_id(client), 0
-    wait_until(lambda: client.produce(topic, 0, keyed_batch([(b"first", b"")]))[0] == 0, 20, "a leader")
+    wait_until(lambda: client.produce(topic, 0, keyed_batch([(b"first", b"")]))[0] == 0, "a leader")
     for round_ in range(4):
         pairs = [(b"key-%d" % (i * 7 % 23), None if i % 11 == 0 else b"%d-%d" % (round_, i)) for i in range(200)]
         for i in range(0, len(pairs), 10):
@@ -183,7 +182,7 @@ def write_rounds(client, topic, codec):
 
 def survivors(node):
     """Writes a topic with each codec. {topic: (records, log end)}, once each key is left once and nothing changes any more."""
-    client, history = Client(node.bootstrap, 60), []
+    client, history = Client(node.bootstrap), []
     for topic, codec in CODECS.items():
         write_rounds(client, topic, codec)
 
@@ -191,7 +190,7 @@ def survivors(node):
         time.sleep(0.5)
         history.append(now := {topic: read_all(client, topic) for topic in CODECS})
         return history[-3:] == [now] * 3 and all(len({key for key, _ in found.values()}) == len(found) for found, _ in now.values())
-    wait_for_records(settled, 90, "the compaction")
+    wait_for_records(settled, "the compaction")
     return history[-1]
 
 

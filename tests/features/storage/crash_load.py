@@ -25,7 +25,7 @@ class Writers:
 
     def __init__(self, bootstrap, partitions, write):
         def run(partition):
-            with contextlib.suppress(OSError), contextlib.closing(Client(bootstrap, 60)) as client:
+            with contextlib.suppress(OSError), contextlib.closing(Client(bootstrap)) as client:
                 while True:
                     write(client, partition)
         self.threads = [threading.Thread(target=run, args=(partition,), daemon=True) for partition in range(partitions)]

@@ -16,7 +16,7 @@ import wire
 from cairn_process import CAIRN
 from clusters import temporary_node
 from log_files import check_with_kafka
-from waiting import TimedOut, wait_until
+from waiting import WAIT_SECONDS, TimedOut, wait_until
 
 PARTITIONS, BATCHES = 4, 60
 
@@ -24,13 +24,13 @@ pytestmark = [pytest.mark.cluster(log_segment_bytes=1048576), pytest.mark.second
 
 
 def command(*arguments, within=None):
-    done = subprocess.run([str(CAIRN), "log", *map(str, arguments)], capture_output=True, text=True, timeout=60,
+    done = subprocess.run([str(CAIRN), "log", *map(str, arguments)], capture_output=True, text=True, timeout=WAIT_SECONDS,
                           cwd=within)
     return done.returncode, done.stdout + done.stderr
 
 
 def left_to_recover(node):
-    text = urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=10).read().decode()
+    text = urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=WAIT_SECONDS).read().decode()
     lines = [line for line in text.splitlines() if line.startswith("kafka_log_logmanager_remaininglogstorecover{")]
     return [float(line.rsplit(" ", 1)[1]) for line in lines]
 
@@ -117,7 +117,7 @@ def write_one_of_each(node):
         assert client.produce("compacted", 0, wire.record_batch([b"new"], keys=[b"key"]))[0] == 0
         checkpoint = node.directory / "data/cleaner-offset-checkpoint"
         return checkpoint.exists() and "compacted" in checkpoint.read_text()
-    wait_until(cleaned, 30, "a cleaning")
+    wait_until(cleaned, "a cleaning")
     found = {topic: client.read_all(topic, offset=start) for topic, start in (("plain", 0), ("trimmed", 7))}
     client.close()
     return found
@@ -170,7 +170,6 @@ def restored(stopped):
     shutil.rmtree(node.directory / "data")
 
 
-@pytest.mark.asan
 @pytest.mark.parametrize("how", HARMS)
 @pytest.mark.parametrize("pattern", FILES)
 def test_harm_each_file(restored, pattern, how):
@@ -183,7 +182,6 @@ def test_harm_each_file(restored, pattern, how):
     assert what_becomes_of(node, file, acknowledged) == dict(zip(HARMS, FILES[pattern]))[how]
 
 
-@pytest.mark.asan
 def test_go_on_without_lost_metadata(restored):
     """Who has no copy can accept the loss; what a snapshot holds is no loss."""
     node, acknowledged = restored
@@ -263,5 +261,5 @@ def test_damage_is_named_and_repaired_and_the_rest_is_served(node):
         assert found == [(i, b"%d of %d" % (i, partition)) for i in wanted], (partition, found[-2:])
     node.kill()
     node.start()
-    wait_until(lambda: left_to_recover(node) == [0.0], 20, "the end of the recovery")
+    wait_until(lambda: left_to_recover(node) == [0.0], "the end of the recovery")
     assert len(read_all(node, 0)) == BATCHES

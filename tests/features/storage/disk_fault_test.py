@@ -15,7 +15,7 @@ from crash_load import Load, rounds, seed_random
 from fault_shim import SHIM, FaultyDisk, preloaded
 from log_directories import directories
 from log_files import check_with_kafka
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import STORAGE_ERROR, Client, batches, record_batch
 
 pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(40)]
@@ -49,7 +49,7 @@ class Machine:
 
     def await_acknowledgements(self, count, what="acknowledgements"):
         before = self.load.count()
-        wait_for_records(lambda: self.load.count() >= before + count, 60, what)
+        wait_for_records(lambda: self.load.count() >= before + count, what)
 
     def die(self, keep=0.0):
         """kill -9, and with it the power."""
@@ -104,7 +104,7 @@ def survive_full_disk(machine):
     machine.begin_load()
     machine.await_acknowledgements(300)
     machine.disk.fail(fault_shim.WRITE | fault_shim.ALLOCATE, errno.ENOSPC, 0.3)
-    wait_until(lambda: machine.disk.injected > before, 30, "a write without space")
+    wait_until(lambda: machine.disk.injected > before, "a write without space")
     time.sleep(1.5)
     machine.disk.heal()
     assert not machine.ended(), "a full disk ended the node"
@@ -126,13 +126,12 @@ def survive_broken_disk(machine, failing):
     machine.await_acknowledgements(500)
     machine.node.process.expect_exit()
     machine.disk.fail(operations, errno.EIO, share)
-    wait_until(machine.ended, 60, "the end of the node")
+    wait_until(machine.ended, "the end of the node")
     machine.die()
     machine.start()
     machine.load.check(f"failed {failing}")
 
 
-@pytest.mark.asan
 def test_power_losses_and_then_every_write_fault(machine, finish):
     """Here the write faults hit a recovered log. In the next cases they hit a new one."""
     survive_power_losses(machine)
@@ -148,13 +147,11 @@ def test_short_writes(machine, finish):
     finish(machine.node)
 
 
-@pytest.mark.asan
 def test_full_disk(machine, finish):
     survive_full_disk(machine)
     finish(machine.node)
 
 
-@pytest.mark.asan
 @pytest.mark.parametrize("failing", IO_ERRORS)
 def test_broken_disk(machine, finish, failing):
     survive_broken_disk(machine, failing)
@@ -179,7 +176,7 @@ class Shelf:
         assert self.client.create_topic("shelf", 4) == 0
         for _ in range(200):
             for p in range(4):
-                wait_for_records(lambda: self.add(p) == 0, 30, "produce")
+                wait_for_records(lambda: self.add(p) == 0, "produce")
         held = directories(self.client)[str(self.disk.root)][1]
         self.faulty = [p for topic, p in sorted(held) if topic == "shelf"]
 
@@ -192,7 +189,7 @@ class Shelf:
 
     def read(self, partition):
         """The error that ended it, 0 at the end. Whatever comes before must be right."""
-        offset, deadline = 0, time.monotonic() + 30
+        offset, deadline = 0, time.monotonic() + WAIT_SECONDS
         while offset < len(self.values[partition]):
             assert time.monotonic() < deadline, f"partition {partition}: nothing at {offset}"
             code, _, data = self.client.fetch("shelf", partition, offset, max_bytes=5000)
@@ -223,19 +220,18 @@ def test_short_reads(shelf, finish):
     assert set(shelf.codes().values()) == {0}
     shelf.node.kill()
     shelf.start()
-    wait_for_records(lambda: set(shelf.codes().values()) == {0}, 30, "all records behind short reads")
+    wait_for_records(lambda: set(shelf.codes().values()) == {0}, "all records behind short reads")
     assert shelf.disk.injected > 20, "hardly a read was short"
     shelf.disk.heal()
     finish(shelf.node)
 
 
-@pytest.mark.asan
 def test_failed_reads(shelf, finish):
     """As in Kafka a read that fails takes its directory offline until the next start, and nothing else."""
     victim = f"shelf-{shelf.faulty[0]}/"
     offline = {p: STORAGE_ERROR if p in shelf.faulty else 0 for p in range(4)}
     shelf.disk.fail(fault_shim.READ, share=0.1, only=victim)
-    wait_until(lambda: shelf.read(shelf.faulty[0]) == STORAGE_ERROR, 30, "an error for who reads there")
+    wait_until(lambda: shelf.read(shelf.faulty[0]) == STORAGE_ERROR, "an error for who reads there")
     shelf.disk.heal()
     assert shelf.codes() == offline
     assert {p: shelf.add(p) for p in range(4)} == offline
@@ -244,11 +240,11 @@ def test_failed_reads(shelf, finish):
     shelf.node.kill()
     shelf.disk.fail(fault_shim.READ, only=victim + "0")
     shelf.start()
-    wait_for_records(lambda: shelf.codes() == offline, 30, "the error of a log that cannot be read at the start")
+    wait_for_records(lambda: shelf.codes() == offline, "the error of a log that cannot be read at the start")
     assert {p: shelf.add(p) for p in range(4)} == offline
     shelf.disk.heal()
     shelf.node.stop()
     shelf.start()
-    wait_for_records(lambda: set(shelf.codes().values()) == {0}, 30, "all records once the disk can be read")
+    wait_for_records(lambda: set(shelf.codes().values()) == {0}, "all records once the disk can be read")
     assert {shelf.add(p) for p in range(4)} == {0}
     finish(shelf.node)

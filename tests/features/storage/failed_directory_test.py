@@ -16,7 +16,7 @@ from wire import STORAGE_ERROR, Client, record_batch
 
 PARTITIONS = 6
 
-pytestmark = [pytest.mark.cluster(start=False), pytest.mark.asan, pytest.mark.seconds(15)]
+pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(15)]
 
 
 @pytest.fixture
@@ -31,7 +31,7 @@ def produce_to_all(client, topic, value):
 def check_failure(node, a, b, disk):
     client = Client(node.bootstrap)
     assert client.create_topic("spread", PARTITIONS) == 0
-    wait_until(lambda: set(produce_to_all(client, "spread", b"first").values()) == {0}, 30, "produce to all")
+    wait_until(lambda: set(produce_to_all(client, "spread", b"first").values()) == {0}, "produce to all")
     held = directories(client)
     in_b = {index for topic, index in held[str(b)][1] if topic == "spread"}
     assert len(in_b) == PARTITIONS // 2, held
@@ -97,7 +97,7 @@ def test_a_node_ends_without_its_metadata_log(node, disk):
     disk.fail(fault_shim.WRITE | fault_shim.ALLOCATE | fault_shim.SYNC)
     with contextlib.suppress(OSError):
         client.create_topic("after")
-    wait_until(lambda: node.process.poll() is not None, 30, "the end of the node")
+    wait_until(lambda: node.process.poll() is not None, "the end of the node")
     assert node.process.returncode == 1 and "the metadata log cannot be used" in node.log_tail(), node.log_tail()
 
 
@@ -112,7 +112,7 @@ def leaders(clients, topic, value):
                     found[index] = number
                     break
         return len(found) == PARTITIONS
-    wait_until(all_led, 30, "a leader for each partition")
+    wait_until(all_led, "a leader for each partition")
     return found
 
 
@@ -125,12 +125,12 @@ def test_other_replicas_lead_the_partitions_of_a_failed_directory(cluster, disk)
     first.settings |= {"log.dirs": f"{a},{b}", "metadata.log.dir": a}
     first.start = functools.partial(first.start, environment=preloaded(disk))
     cluster.start()
-    clients = [Client(node.bootstrap, 30) for node in nodes]
+    clients = [Client(node.bootstrap) for node in nodes]
     assert clients[0].create_topic("spread", PARTITIONS, replicas=3) == 0
     before = leaders(clients, "spread", b"first")
     held = wait_until(lambda: (found := directories(clients[0])) and
                       sum(topic == "spread" for _, in_it in found.values() for topic, _ in in_it) == PARTITIONS and
-                      found, 30, "all replicas of the first broker")
+                      found, "all replicas of the first broker")
     in_b = {index for topic, index in held[str(b)][1] if topic == "spread"}
     stay = {index for index, number in before.items() if number == 0 and index not in in_b}
     assert in_b and any(before[index] == 0 for index in in_b) and stay, (before, in_b)

@@ -15,7 +15,7 @@ from join_and_sync import join, sync
 from log_files import check_with_kafka
 from needs import skip
 from node_metrics import metrics
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import DELETE_TOPICS, FIND_COORDINATOR, STORAGE_ERROR, Client, array, in_time, record_batch, string
 
 COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, REBALANCE_IN_PROGRESS = 15, 16, 27
@@ -38,10 +38,10 @@ def node_on_disk(size, **settings):
 def full():
     with node_on_disk(100 << 20, offsets_topic_num_partitions=4, log_initial_task_delay_ms=200,
                       offsets_commit_timeout_ms=NEVER_MS) as (node, disk):
-        client = Client(node.bootstrap, 30)
+        client = Client(node.bootstrap)
         assert client.create_topic("old") == 0 and client.create_topic("fresh") == 0
         assert client.produce("old", 0, record_batch([b"value"]))[0] == 0
-        wait_until(lambda: find_coordinator(client, "group") == 0, 30, "__consumer_offsets")
+        wait_until(lambda: find_coordinator(client, "group") == 0, "__consumer_offsets")
         disk.fill()
         yield node, disk
 
@@ -59,7 +59,7 @@ def disk(full):
 
 @pytest.fixture
 def client(node):
-    return Client(node.bootstrap, 30)
+    return Client(node.bootstrap)
 
 
 def delete_topic(client, name):
@@ -76,7 +76,7 @@ def find_coordinator(client, group):
 def test_records_are_refused_and_the_log_says_so_once(node, client):
     for _ in range(20):
         assert client.produce("fresh", 0, record_batch([b"x"]))[0] == STORAGE_ERROR
-    wait_until(lambda: "is out of space" in node.log.read_text(), 60, "the line about the full disk")
+    wait_until(lambda: "is out of space" in node.log.read_text(), "the line about the full disk")
     assert node.log.read_text().count("is out of space") == 1
     assert client.read_all("old") == [(0, b"value")]
 
@@ -92,9 +92,9 @@ def test_a_producer_is_told_why(node):
     producer.stdin.flush()
     for _ in range(2):  # the first lets it deliver what it has, the second ends it
         before = rejected_produces(node)
-        wait_until(lambda: rejected_produces(node) >= before + 2, 30, "a retry of the producer")
+        wait_until(lambda: rejected_produces(node) >= before + 2, "a retry of the producer")
         producer.terminate()
-    _, said = producer.communicate(timeout=60)
+    _, said = producer.communicate(timeout=WAIT_SECONDS)
     assert producer.returncode == 1 and "disk is full" in said, said
 
 
@@ -120,9 +120,9 @@ def test_a_group_gets_an_answer(client):
 
 def test_all_goes_on_once_there_is_room(node, disk, client):
     disk.free()
-    wait_for_records(lambda: client.produce("fresh", 0, record_batch([b"x"]))[0] == 0, 30, "a record taken")
+    wait_for_records(lambda: client.produce("fresh", 0, record_batch([b"x"]))[0] == 0, "a record taken")
     assert client.create_topic("new") == 0
-    wait_until(lambda: "is healthy again (it was full)" in node.log.read_text(), 60, "the line about the room")
+    wait_until(lambda: "is healthy again (it was full)" in node.log.read_text(), "the line about the room")
     code, generation, _, _, me, _ = join(client, 1, "later")
     assert code == 0 and sync(client, "later", generation, me, [(me, b"mine")]) == (0, b"mine"), code
 

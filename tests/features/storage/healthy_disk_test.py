@@ -24,10 +24,10 @@ def test_logs_fill_a_small_disk_before_a_write_is_rejected(order, kib):
     size = 1 << 30
     with cluster_on_small_disks(1, size) as (cluster, (disk,)):
         node = cluster.start().nodes[0]
-        client = Client(node.bootstrap, 60)
+        client = Client(node.bootstrap)
         assert client.create_topic("t", PARTITIONS) == 0
         for partition in range(PARTITIONS):
-            wait_until(lambda partition=partition: client.produce("t", partition, record_batch([b"x"]))[0] == 0, 30, "a leader")
+            wait_until(lambda partition=partition: client.produce("t", partition, record_batch([b"x"]))[0] == 0, "a leader")
         batch, written, choices = record_batch([bytes(kib << 10)]), 0, random.Random(1)
         for count in itertools.count():
             if code := client.produce("t", count % PARTITIONS if order == "in step" else choices.randrange(PARTITIONS), batch)[0]:
@@ -51,9 +51,9 @@ def use_up_inodes(folder):
 def test_a_disk_without_inodes_is_reported_as_that_once():
     with cluster_on_small_disks(1, "2g,nr_inodes=300") as (cluster, (disk,)):
         node = cluster.start().nodes[0]
-        client = Client(node.bootstrap, 30)
+        client = Client(node.bootstrap)
         assert client.create_topic("old") == 0 and client.create_topic("new", 8) == 0
-        wait_until(lambda: client.produce("old", 0, record_batch([b"first"]))[0] == 0, 30, "a leader")
+        wait_until(lambda: client.produce("old", 0, record_batch([b"first"]))[0] == 0, "a leader")
         use_up_inodes(disk.root / ".other")
         for attempt in range(200):
             assert client.produce("new", attempt % 8, record_batch([b"x"]))[0] == STORAGE_ERROR
@@ -61,9 +61,9 @@ def test_a_disk_without_inodes_is_reported_as_that_once():
         finding = Operator(node.bootstrap).expect("", "disk_full", "no free inodes", "df -i")
         assert "out of inodes" in finding["summary"] and "most of the disk" not in finding["cause"]
         assert "no inodes" in Cli(node.bootstrap)("cluster", "health", code=1)
-        wait_until(lambda: "is out of inodes" in node.log.read_text(), 60, "the line about the inodes")
+        wait_until(lambda: "is out of inodes" in node.log.read_text(), "the line about the inodes")
 
         shutil.rmtree(disk.root / ".other")
-        wait_for_records(lambda: client.produce("new", 0, record_batch([b"x"]))[0] == 0, 30, "an accepted record")
+        wait_for_records(lambda: client.produce("new", 0, record_batch([b"x"]))[0] == 0, "an accepted record")
         log = node.log.read_text()
         assert log.count("is out of inodes") == 1 and "is out of space" not in log and " error " not in log, log

@@ -9,7 +9,7 @@ import pytest
 import wire
 from cairn_process import CAIRN
 from fault_shim import SHIM, FaultyDisk, preloaded
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 PARTITIONS, RECORDS = 6, 150
 VALUES = [b"record %d" % number for number in range(RECORDS)]
@@ -27,13 +27,13 @@ def journals(disk):
 
 
 def log_tool(*arguments, code=0):
-    done = subprocess.run([CAIRN, "log", *arguments], capture_output=True, text=True, timeout=60, check=False)
+    done = subprocess.run([CAIRN, "log", *arguments], capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
     assert done.returncode == code, done.stdout + done.stderr
     return done.stdout
 
 
 def fill(node, topic):
-    client = wire.Client(node.bootstrap, 30)
+    client = wire.Client(node.bootstrap)
     assert client.create_topic(topic, PARTITIONS) == 0
     for value in VALUES:
         for partition in range(PARTITIONS):
@@ -42,7 +42,7 @@ def fill(node, topic):
 
 
 def check(node, topic):
-    client = wire.Client(node.bootstrap, 30)
+    client = wire.Client(node.bootstrap)
     for partition in range(PARTITIONS):
         assert client.read_all(topic, partition) == list(enumerate(VALUES)), (topic, partition)
     client.close()
@@ -62,7 +62,6 @@ def fill_and_lose_power(node, disk, topic):
     return written
 
 
-@pytest.mark.asan
 @pytest.mark.tsan
 def test_replay_by_a_start(node, disk):
     written = fill_and_lose_power(node, disk, "started")
@@ -102,7 +101,7 @@ def test_doctor_reports_a_corrupt_journal_of_a_single_node(node, disk, cli):
     [journal] = journals(disk)
     journal.write_bytes(journal.read_bytes().replace(VALUES[-10], b"?" * len(VALUES[-10])))
     node.start()
-    wait_until(lambda: "replica_lost_records" in cli.attempt("doctor", "--json").stdout, 30, "a finding about lost records")
+    wait_until(lambda: "replica_lost_records" in cli.attempt("doctor", "--json").stdout, "a finding about lost records")
     node.stop()
 
 

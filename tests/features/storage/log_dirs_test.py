@@ -13,7 +13,7 @@ from cairn_process import ROOT, run
 from clusters import temporary_node
 from log_files import check_with_kafka
 from needs import need_clients, need_jars
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import Client
 
 SOURCE = ROOT / "tests/clients/kafka/MoveReplica.java"
@@ -54,7 +54,7 @@ def move(node, topic, path, *partitions):
     """What Kafka's Admin client says of each partition."""
     command = kafka_process.java("MoveReplica", node.bootstrap, topic, path, *partitions)
     command[command.index("-cp") + 1] += f":{node.directory}"
-    return sorted(line for line in run(*command, seconds=180).splitlines() if topic in line)
+    return sorted(line for line in run(*command).splitlines() if topic in line)
 
 
 def described(tool, node, topic):
@@ -109,13 +109,13 @@ def test_moves_while_a_producer_goes_on(tool, node):
     producer = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     try:
         client = Client(node.bootstrap)
-        wait_for_records(lambda: sum(client.latest_offset("moves", index) or 0 for index in range(4)) > 5_000, 120, "records")
+        wait_for_records(lambda: sum(client.latest_offset("moves", index) or 0 for index in range(4)) > 5_000, "records")
         places = described(tool, node, "moves")
         assert sorted(len(p) for p in places.values()) == [2, 2], f"not placed by number of partitions: {places}"
         in_a = sorted(places[str(a)])
         assert move(node, "moves", b, *in_a) == [f"moves-{index} moved" for index in in_a]
         assert move(node, "moves", a, 0) == ["moves-0 moved"]
-        output, _ = producer.communicate(timeout=120)
+        output, _ = producer.communicate(timeout=WAIT_SECONDS)
     finally:
         producer.kill()
     assert producer.returncode == 0 and "Exception" not in output, output[-2000:]
@@ -126,7 +126,7 @@ def test_moves_while_a_producer_goes_on(tool, node):
                               "--max-messages", RECORDS, "--timeout-ms", 60_000)
     assert len(text.splitlines()) >= RECORDS
     wait_until(lambda: assigned_directories(tool, node, "moves") ==
-               {0: directory_id(a), 1: directory_id(b), 2: directory_id(b), 3: directory_id(b)}, 30,
+               {0: directory_id(a), 1: directory_id(b), 2: directory_id(b), 3: directory_id(b)},
                "the report of the directories to the controller")
 
 

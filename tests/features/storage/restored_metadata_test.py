@@ -11,7 +11,7 @@ import pytest
 
 import wire
 from cairn_process import CAIRN, run
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = pytest.mark.seconds(20)
 
@@ -38,9 +38,9 @@ def produce(node, value, topic="orders"):
         response.take(4)
         return response.number("h") == 0 and [response.number("q")]
 
-    [producer] = wait_until(init, 20, "a producer ID")
+    [producer] = wait_until(init, "a producer ID")
     batch = wire.record_batch([value], producer=(producer, 0, 0))
-    wait_until(lambda: client.produce(topic, 0, batch)[0] == 0, 20, f"an acknowledgement of {value}")
+    wait_until(lambda: client.produce(topic, 0, batch)[0] == 0, f"an acknowledgement of {value}")
     client.close()
     return producer
 
@@ -54,7 +54,7 @@ def values_of(node, topic="orders"):
 
 def create(node, topic, replicas=1):
     client = wire.Client(node.bootstrap)
-    wait_until(lambda: client.create_topic(topic, 1, replicas) in (0, 36), 30, f"topic {topic}")  # 36: it exists
+    wait_until(lambda: client.create_topic(topic, 1, replicas) in (0, 36), f"topic {topic}")  # 36: it exists
     client.close()
 
 
@@ -77,7 +77,7 @@ def test_a_single_node_keeps_every_record_when_its_metadata_is_restored(node, re
 
     for _ in range(2):
         node.spawn()
-        assert node.process.wait(30) == 1, node.log_tail()
+        assert node.process.wait(WAIT_SECONDS) == 1, node.log_tail()
         assert "was restored from an older copy" in node.log_tail(1), node.log_tail()
     run(CAIRN, *shlex.split(re.search(r"cairn (log rescue .*)", node.log_tail(1))[1]))
 
@@ -117,7 +117,7 @@ def test_one_controller_of_three_votes_again_only_after_it_has_recovered(cluster
     corrupt_file = fault(faulty)
 
     faulty.spawn()
-    wait_until(lambda: "does not vote until it has caught up" in faulty.log.read_text(), 20, "the warning")
+    wait_until(lambda: "does not vote until it has caught up" in faulty.log.read_text(), "the warning")
     assert "metadata recovery is complete" not in faulty.log.read_text()
     third.start()
     faulty.await_ready()

@@ -9,7 +9,7 @@ import struct
 import pytest
 
 from log_files import check_with_kafka
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import CREATE_TOPICS, NOT_LEADER_OR_FOLLOWER, PRODUCE, Client, array, data, record_batch, records, string
 
 PER_TOPIC = 1_000
@@ -38,11 +38,11 @@ def create_topics(client, names, partitions):
 
 
 def create(node, partitions):
-    client = Client(node.bootstrap, seconds=120)
+    client = Client(node.bootstrap)
     names = [f"scale-{index:06}" for index in range(partitions // PER_TOPIC)]
     for name in names:
         assert create_topics(client, [name], PER_TOPIC) == [(name, 0)]
-    wait_until(lambda: client.latest_offset(names[-1], PER_TOPIC - 1) == 0, 60, "a leader for the last partition")
+    wait_until(lambda: client.latest_offset(names[-1], PER_TOPIC - 1) == 0, "a leader for the last partition")
     client.close()
 
 
@@ -53,7 +53,7 @@ def written():
 
 def write_to_each(node):
     """A request for a topic."""
-    client = Client(node.bootstrap, seconds=120)
+    client = Client(node.bootstrap)
     topics = {}
     for topic, partition, value in written():
         topics.setdefault(topic, []).append(struct.pack(">i", partition) + data(record_batch([value])))
@@ -71,19 +71,19 @@ def first_record(client, topic, partition):
         code, _, found = client.fetch(topic, partition, 0)
         assert code in (0, NOT_LEADER_OR_FOLLOWER), f"{topic}-{partition}: error {code}"
         return found
-    return next(records(wait_for_records(fetch, 60, f"a fetch from {topic}-{partition}")))
+    return next(records(wait_for_records(fetch, f"a fetch from {topic}-{partition}")))
 
 
 def restart(node, partitions):
     """Every record is there; the first, a middle and the last topic take another."""
-    node.start(seconds=120)
-    client = Client(node.bootstrap, seconds=60)
+    node.start()
+    client = Client(node.bootstrap)
     for topic, partition, value in written():
         assert first_record(client, topic, partition) == (0, None, value), f"{topic}-{partition}"
     last = partitions // PER_TOPIC - 1
     for index in sorted({0, last // 2, last}):
         name = f"scale-{index:06}"
-        wait_for_records(lambda: client.produce(name, PER_TOPIC - 1, record_batch([b"one"]))[0] == 0, 30, f"a produce to {name}")
+        wait_for_records(lambda: client.produce(name, PER_TOPIC - 1, record_batch([b"one"]))[0] == 0, f"a produce to {name}")
     client.close()
 
 
@@ -110,7 +110,7 @@ def hold_connections(node, count):
         for held in sockets:
             held.sendall(request)
         for held in sockets:
-            held.settimeout(30)
+            held.settimeout(WAIT_SECONDS)
             assert held.recv(4096), "a connection was closed"
     finally:
         for held in sockets:
@@ -128,7 +128,7 @@ def test_many_partitions_and_connections(node, partitions, connections):
     write_to_each(node)
     node.kill()
     restart(node, partitions)
-    node.stop(120)
+    node.stop()
     data_directory = node.directory / "data"
     check_with_kafka(data_directory / "__cluster_metadata-0", *data_directory.glob(f"*-{PER_TOPIC - 1}"))
     restart(node, partitions)

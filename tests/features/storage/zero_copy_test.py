@@ -18,11 +18,11 @@ CORRUPT_MESSAGE = 2
 EVERYTHING = 40 << 20  # more than socket buffers hold
 RWF_NOWAIT = 8
 
-pytestmark = [pytest.mark.cluster(shared=True, cairn_data_shards=3), pytest.mark.asan]
+pytestmark = [pytest.mark.cluster(shared=True, cairn_data_shards=3)]
 
 
 def fill(node, topic, **settings):
-    client = wire.Client(node.bootstrap, 60)
+    client = wire.Client(node.bootstrap)
     assert client.create_topic(topic, **settings) == 0
     batch = wire.record_batch([os.urandom(100_000)])
     for _ in range(BATCHES):
@@ -36,7 +36,7 @@ def begin_fetch(node, topic, segment):
 
     The node rightly copies the records if the kernel has evicted a page, or if the release of preallocated space has changed
     the file's modification time. The test controls neither, so it tries a few times."""
-    client = wire.Client(node.bootstrap, 60)
+    client = wire.Client(node.bootstrap)
     # Written bytes are trusted for one second. After that, one fetch checksums them all, so that they are sent from the file.
     time.sleep(1.1)
     for _ in range(5):
@@ -96,14 +96,14 @@ def test_corrupt_in_flight(node):
         received += len(piece)
     assert received < size - 3_000_000, "corrupt records were sent"
     assert "the records of a fetch response are corrupt" in node.log.read_text()
-    client = wire.Client(node.bootstrap, 60)
+    client = wire.Client(node.bootstrap)
     intact = client.fetch("in-flight", 0, 0, EVERYTHING)[-1]
     assert len(intact) < size - 3_000_000, "the next fetch got corrupt records"
 
 
 def test_corrupt_rolled_segment(node):
     segment = fill(node, "rolled", segment_bytes=4 << 20)
-    client = wire.Client(node.bootstrap, 60)
+    client = wire.Client(node.bootstrap)
     assert client.fetch("rolled", 0, 0)[0] == 0
     time.sleep(0.02)  # modification times have the precision of a clock tick
     flip(segment, 5_000)

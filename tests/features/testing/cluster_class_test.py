@@ -17,13 +17,14 @@ from cairn_testing import CairnError, Cluster
 from cairn_process import CAIRN, ROOT, run
 from namespaces import in_namespaces
 from needs import skip
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = pytest.mark.seconds(25)
 
 
 def local(directory, *words, code=0):
-    done = subprocess.run([CAIRN, "local", *map(str, words), "--directory", directory], capture_output=True, text=True, timeout=120)
+    done = subprocess.run([CAIRN, "local", *map(str, words), "--directory", directory], capture_output=True, text=True,
+                          timeout=WAIT_SECONDS)
     assert done.returncode == code, done.stdout + done.stderr
     return done.stdout + done.stderr
 
@@ -171,7 +172,7 @@ def test_commands_wait_for_each_other_and_a_crash_is_noticed(three):
     three.wait_until_healthy()
     victim = three.leader("orders")
     os.kill(int((three.directory / f"node-{victim}/pid").read_text()), signal.SIGKILL)
-    wait_until(lambda: three.leader("orders") != victim, 30, "another leader")
+    wait_until(lambda: three.leader("orders") != victim, "another leader")
     with pytest.raises(CairnError, match=f"node {victim} is down"):
         three.wait_until_healthy()
 
@@ -222,7 +223,7 @@ def test_a_secure_cluster_starts_in_a_directory_with_yaml_syntax_in_its_name(fol
 
 def test_an_unclosed_cluster_is_deleted_at_exit(folder):
     subprocess.run([sys.executable, "-c", "import sys, cairn_testing; cairn_testing.Cluster(parent=sys.argv[1])", folder], check=True,
-                   env=os.environ | {"PYTHONPATH": str(ROOT / "packaging/python")}, timeout=120)
+                   env=os.environ | {"PYTHONPATH": str(ROOT / "packaging/python")}, timeout=WAIT_SECONDS)
     assert not processes_of(folder) and not list(folder.iterdir())
 
 
@@ -238,7 +239,7 @@ def test_parallel_clusters_have_ports_of_their_own_also_while_their_nodes_are_do
         def is_reserved():
             with socket.socket() as probe:
                 return probe.connect_ex(("127.0.0.1", int(clusters[0].bootstrap.rpartition(":")[2]) + 47)) == 0
-        wait_until(is_reserved, 30, "the reservation of the ports")
+        wait_until(is_reserved, "the reservation of the ports")
     finally:
         for one in clusters:
             one.close()
@@ -257,14 +258,14 @@ def test_a_killed_test_leaves_no_process(folder, moment, kill):
         while not any(folder.glob("*/node-1/pid")):
             assert owner.poll() is None
         kill(owner.pid, signal.SIGKILL)
-    wait_until(lambda: not processes_of(folder), 30, "the end of all processes")
+    wait_until(lambda: not processes_of(folder), "the end of all processes")
 
 
 def test_a_start_through_run_has_an_owner_too(folder):
     restart = "c = cairn_testing.Cluster(parent=sys.argv[1]); c.run('local', 'stop'); c.run('local', 'start'); os._exit(0)"
     subprocess.run([sys.executable, "-c", f"import os, sys, cairn_testing; {restart}", folder], check=True,
-                   env=os.environ | {"PYTHONPATH": str(ROOT / "packaging/python")}, timeout=120)
-    wait_until(lambda: not processes_of(folder), 30, "the end of all processes")
+                   env=os.environ | {"PYTHONPATH": str(ROOT / "packaging/python")}, timeout=WAIT_SECONDS)
+    wait_until(lambda: not processes_of(folder), "the end of all processes")
 
 
 def test_the_watcher_of_an_earlier_owner_does_not_kill_the_next_start(folder):
@@ -284,6 +285,6 @@ def test_the_nodes_end_when_their_directory_is_deleted(folder):
     cluster = Cluster(topics={"t": 1}, parent=folder)
     cluster.pause(1)
     port = int(cluster.bootstrap.rpartition(":")[2])
-    wait_until(lambda: socket.socket().connect_ex(("127.0.0.1", port + 47)) == 0, 30, "the watcher's first look")
+    wait_until(lambda: socket.socket().connect_ex(("127.0.0.1", port + 47)) == 0, "the watcher's first look")
     shutil.rmtree(cluster.directory)
-    wait_until(lambda: not processes_of(folder), 30, "the end of all processes")
+    wait_until(lambda: not processes_of(folder), "the end of all processes")

@@ -17,7 +17,7 @@ from mounts import detach, private_mounts
 from needs import skip
 from node_metrics import metric
 from resizing import new_node
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = pytest.mark.cluster(start=False)
 METADATA = "__remote_log_metadata"
@@ -45,7 +45,6 @@ def lose_metadata(node):
     node.start()
 
 
-@pytest.mark.asan
 def test_lost_metadata_moves_no_log_start_and_is_rebuilt_from_the_manifests(s3, cluster, node, cli):
     use_store(cluster, s3.url)
     topic = TieredTopic(cluster, cli).fill()
@@ -65,7 +64,7 @@ def test_lost_metadata_moves_no_log_start_and_is_rebuilt_from_the_manifests(s3, 
     topic.expect_records()
     assert "remote_metadata_missing" not in codes(cluster)
     cli("topic", "delete", "t")
-    wait_until(lambda: not s3.keys(), 30, "an empty bucket")
+    wait_until(lambda: not s3.keys(), "an empty bucket")
 
 
 def test_a_rebuild_names_the_records_that_the_store_lacks(cluster, node, cli, folder):
@@ -87,7 +86,7 @@ def test_a_metadata_topic_whose_only_broker_is_lost_is_replaced(s3, cluster, cli
     topic.configure("remote.storage.enable=true", "internal.segment.bytes=110000", "local.retention.bytes=1")
     topic.fill()
     second.kill()
-    wait_until(lambda: "--replace" in cli.attempt("tiering", "rebuild", "--dry-run").stderr, 60, "the offline partition")
+    wait_until(lambda: "--replace" in cli.attempt("tiering", "rebuild", "--dry-run").stderr, "the offline partition")
     assert cli.json("tiering", "rebuild", "--replace")["partitions"][0]["restored_segments"] == 4
     topic.fill(200).expect_records()
 
@@ -102,7 +101,7 @@ def test_an_emptied_bucket_is_filled_again_before_the_local_copies_go(s3, cluste
     for key in s3.keys(".log"):  # the manifests and the owner mark stay, so only the last check can notice
         del s3.objects[key]
     topic.configure("local.retention.bytes=1")
-    wait_until(lambda: local_starts(cluster) == [400] * 3, 60, "local retention")
+    wait_until(lambda: local_starts(cluster) == [400] * 3, "local retention")
     topic.expect_records()
 
 
@@ -114,11 +113,11 @@ def test_local_records_are_uploaded_again_to_a_new_bucket(s3, cluster, node, cli
     node.stop()
     node.settings["cairn.remote.storage.url"] = s3.url.replace("/test?", "/new?")
     node.start()
-    wait_until(lambda: sum(key.startswith("new/") for key in s3.keys(".rsm-manifest")) == 4, 60, "the uploads")
+    wait_until(lambda: sum(key.startswith("new/") for key in s3.keys(".rsm-manifest")) == 4, "the uploads")
     topic.configure("local.retention.bytes=1")
     topic.await_offset(LOCAL_START, 400)
     topic.expect_records()
-    wait_until(lambda: "remote_partition_failing" not in codes(cluster), 30, "the end of the finding")
+    wait_until(lambda: "remote_partition_failing" not in codes(cluster), "the end of the finding")
 
 
 def test_an_emptied_bucket_is_reported_before_a_consumer_reads_it(s3, cluster, cli):
@@ -135,19 +134,19 @@ def test_a_follower_uploads_the_last_copy(s3, cluster, cli, missed):
     topic = TieredTopic(cluster, cli, ALL_LOCAL)
     topic.write(450)
     topic.await_offset(LAST_UPLOADED, 399)
-    wait_until(lambda: len(topic.partition()["isr"]) == 3, 60, "all replicas")
+    wait_until(lambda: len(topic.partition()["isr"]) == 3, "all replicas")
     follower = cluster.nodes[topic.partition()["replicas"][2] - 1]
-    wait_until(lambda: (follower.directory / f"data/t-0/{400:020}.log").exists(), 60, "the follower's copy")
+    wait_until(lambda: (follower.directory / f"data/t-0/{400:020}.log").exists(), "the follower's copy")
     follower.stop()
     cli.bootstrap = topic.leader.bootstrap
     topic.configure("local.retention.bytes=1")
     topic.fill(missed)
-    wait_until(lambda: sorted(local_starts(cluster)) == [0, 400 + missed, 400 + missed], 60, "local retention")
+    wait_until(lambda: sorted(local_starts(cluster)) == [0, 400 + missed, 400 + missed], "local retention")
     for key in s3.keys():
         if int(key.rsplit("/", 1)[1][:20]) < 400:
             del s3.objects[key]
     follower.start()
-    wait_until(lambda: local_starts(cluster) == [400 + missed] * 3, 90, "the follower's local retention")
+    wait_until(lambda: local_starts(cluster) == [400 + missed] * 3, "the follower's local retention")
     topic.expect_records()
 
 
@@ -164,12 +163,12 @@ def test_tiering_off_and_on_with_slow_deletions_loses_nothing_above_the_log_star
         return serve(method, *rest)
     s3.serve = delete_slowly
     topic.configure("remote.storage.enable=false", "remote.log.delete.on.disable=true")
-    wait_until(lambda: first_objects - set(s3.keys()), 60, "the first deletion")
+    wait_until(lambda: first_objects - set(s3.keys()), "the first deletion")
     topic.configure("remote.storage.enable=true", "local.retention.bytes=1")
-    wait_until(lambda: not first_objects & set(s3.keys()), 60, "the last deletion")
+    wait_until(lambda: not first_objects & set(s3.keys()), "the last deletion")
     old.stop()
     cli.bootstrap = next(node for node in cluster.nodes if node is not old).bootstrap
-    wait_until(lambda: topic.leader is not old, 60, "the election")
+    wait_until(lambda: topic.leader is not old, "the election")
     topic.await_offset(LOCAL_START, 800)
     assert topic.offset(EARLIEST) == 0
     topic.expect_records()
@@ -183,7 +182,6 @@ def restored_copy(cluster):
         yield copy
 
 
-@pytest.mark.asan
 @pytest.mark.parametrize("original_runs", [True, False], ids=["beside", "first"])
 def test_a_restored_copy_only_reads_until_it_claims_the_store(s3, cluster, node, cli, original_runs):
     use_store(cluster, s3.url)
@@ -210,7 +208,7 @@ def test_a_restored_copy_only_reads_until_it_claims_the_store(s3, cluster, node,
 
         assert other.json("tiering", "claim")["result"] == "claimed"
         copied.await_offset(LOCAL_START, 600)
-        wait_until(lambda: not s3.keys(f"/{0:020}-"), 30, "the copy's retention")
+        wait_until(lambda: not s3.keys(f"/{0:020}-"), "the copy's retention")
         Operator(cluster.bootstrap).expect("", "remote_storage_not_owned", f"broker 1 at {copy.bootstrap}")
         kept = s3.keys(f"/{500:020}-")
         cli("topic", "delete", "t")
@@ -223,14 +221,14 @@ def test_the_store_stays_with_a_cluster_that_restarts_and_replaces_a_disk(cluste
     use_store(cluster, f"file://{folder}")
     topic = TieredTopic(cluster, cli).fill(150)
     mark = next(path for path in folder.glob("cairn-owner-*") if not path.suffix)
-    wait_until(lambda: all("site" in one for one in json.loads(mark.read_text().splitlines()[0])["brokers"]), 30, "a complete mark")
+    wait_until(lambda: all("site" in one for one in json.loads(mark.read_text().splitlines()[0])["brokers"]), "a complete mark")
     cluster.kill()
     shutil.rmtree(cluster.nodes[2].directory / "data")
     start_all(cluster.nodes)
     topic.fill(200)
-    wait_until(lambda: len(topic.partition()["isr"]) == 3, 60, "the new replica")
+    wait_until(lambda: len(topic.partition()["isr"]) == 3, "the new replica")
     topic.fill(200)
-    wait_until(lambda: local_starts(cluster) == [500] * 3, 60, "local retention on all brokers")
+    wait_until(lambda: local_starts(cluster) == [500] * 3, "local retention on all brokers")
     assert not any("belongs to another copy" in node.log.read_text() for node in cluster.nodes)
 
 
@@ -301,9 +299,9 @@ def test_a_rebuild_ends_if_another_one_takes_over(s3, cluster, cli):
     TieredTopic(cluster, cli).fill(150)
     key = "cairn.remote.storage.rebuild"
     with s3.gate, subprocess.Popen(cli.command("tiering", "rebuild"), stderr=subprocess.PIPE, text=True) as first:
-        wait_until(lambda: key in cli("config", "get", "broker", "default"), 30, "the order")
+        wait_until(lambda: key in cli("config", "get", "broker", "default"), "the order")
         cli("config", "set", "broker", "default", f"{key}=second")
-        assert "has taken over" in first.communicate(timeout=60)[1]
+        assert "has taken over" in first.communicate(timeout=WAIT_SECONDS)[1]
     assert "second" in cli("config", "get", "broker", "default")
 
 

@@ -7,7 +7,7 @@ from s3_mock import KEY_ID, SECRET, TOKEN
 from tiered_topics import LAST_UPLOADED, LOCAL_START, QUICK, TieredTopic, restart, use_store
 
 from findings import Operator
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import Client
 
 pytestmark = pytest.mark.cluster(start=False)
@@ -15,7 +15,7 @@ pytestmark = pytest.mark.cluster(start=False)
 
 def first_result(client, offset):
     """Repeats the fetch while its download runs."""
-    deadline = time.monotonic() + 60
+    deadline = time.monotonic() + WAIT_SECONDS
     while (result := client.fetch("t", 0, offset))[0] in (0, 6, 9) and not result[2] and time.monotonic() < deadline:
         pass
     return result[0], result[2]
@@ -58,7 +58,6 @@ def test_instance_metadata_is_not_used_unless_it_is_enabled(s3, cluster, node, f
     assert s3.credential_requests == 0
 
 
-@pytest.mark.asan
 @pytest.mark.tsan
 def test_while_the_store_is_down_producers_continue_and_nothing_is_deleted(s3, cluster, node, cli):
     use_store(cluster, s3.url)
@@ -74,7 +73,7 @@ def test_while_the_store_is_down_producers_continue_and_nothing_is_deleted(s3, c
     s3.failure = None
     topic.await_offset(LOCAL_START, 500)
     topic.expect_records()
-    wait_until(lambda: len(s3.keys()) == 3 * 5, 30, "a bucket without leftovers")
+    wait_until(lambda: len(s3.keys()) == 3 * 5, "a bucket without leftovers")
 
 
 @pytest.mark.tsan
@@ -125,7 +124,7 @@ def test_a_corrupt_local_segment_is_not_uploaded(s3, cluster, node, cli):
         segment.write(b"!")
     node.start()
     topic.configure("remote.log.copy.disable=false", "local.retention.bytes=1")
-    wait_until(lambda: "an upload failed" in node.log.read_text(), 30, "the failure of the upload")
+    wait_until(lambda: "an upload failed" in node.log.read_text(), "the failure of the upload")
     assert topic.offset(LAST_UPLOADED) == 99 and topic.offset(LOCAL_START) <= 100 and len(s3.keys(".log")) == 1
 
 

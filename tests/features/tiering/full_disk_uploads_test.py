@@ -33,7 +33,7 @@ class Writer:
         """Returns the first error code, or 0 after `most` records."""
         value = b"." * size
         batch = record_batch([value])
-        with contextlib.closing(Client(self.topic.leader.bootstrap, 30)) as client:
+        with contextlib.closing(Client(self.topic.leader.bootstrap)) as client:
             for _ in range(most):
                 code, offset = client.produce(self.topic.name, 0, batch)
                 if code:
@@ -46,11 +46,11 @@ class Writer:
         def are_full():
             codes = [self.write(size) for size in (100_000, 3_000, 10)]
             return codes[-1] == STORAGE_ERROR and all("is out of space" in node.log.read_text() for node in self.topic.cluster.nodes)
-        wait_until(are_full, 90, "a full disk on every node")
+        wait_until(are_full, "a full disk on every node")
 
     def await_free_disks(self, disks, free_bytes):
-        wait_until(lambda: all(shutil.disk_usage(disk.root).free > free_bytes for disk in disks), 90, "free space on every disk")
-        wait_until(lambda: self.write(100_000, most=1) == 0, 60, "an accepted record")
+        wait_until(lambda: all(shutil.disk_usage(disk.root).free > free_bytes for disk in disks), "free space on every disk")
+        wait_until(lambda: self.write(100_000, most=1) == 0, "an accepted record")
         values = self.topic.cli("consume", self.topic.name, "--exit").encode().split()
         assert [offset for offset, value in self.acknowledged.items() if values[offset:offset + 1] != [value]] == []
 

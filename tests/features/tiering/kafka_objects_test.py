@@ -10,7 +10,7 @@ from s3_mock import S3Mock
 from tiered_topics import EARLIEST, FIRST_PENDING, LAST_UPLOADED, LATEST, LOCAL_START, TieredTopic, list_offset
 
 from archives import unpack
-from waiting import eventually
+from waiting import WAIT_SECONDS, eventually
 
 pytestmark = pytest.mark.cluster(start=False)
 STORED = pathlib.Path(__file__).parent / "stored/kafka-4.4.0.tar.xz"
@@ -37,7 +37,6 @@ def structure(value):
     return {key: structure(one) for key, one in value.items()} if isinstance(value, dict) else type(value)
 
 
-@pytest.mark.asan
 def test_kafkas_records_are_served_and_new_objects_have_the_same_structure(s3, cluster, node, cli):
     before = dict(s3.objects)
     node.start()
@@ -61,6 +60,6 @@ def test_an_unreadable_format_is_rejected_by_name_before_a_byte_changes(s3, node
         return {path: path.read_bytes() for path in (node.directory / "log").rglob("*") if path.is_file()}
     before = contents()
     node.settings[key] = value
-    done = subprocess.run(node.command(), capture_output=True, text=True, timeout=60, check=False)
+    done = subprocess.run(node.command(), capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
     assert done.returncode == 1 and f"{key} is {value}" in done.stderr, done.stderr
     assert contents() == before and not s3.downloads

@@ -36,7 +36,7 @@ def test_size_retention_after_an_election_counts_each_segment_once(s3, cluster, 
     topic.await_offset(LAST_UPLOADED, 399)
     (old := topic.leader).stop()
     cli.bootstrap = next(node for node in cluster.nodes if node is not old).bootstrap
-    wait_until(lambda: topic.leader is not old, 60, "the election")
+    wait_until(lambda: topic.leader is not old, "the election")
     topic.await_offset(LAST_UPLOADED, 399)
     time.sleep(1)
     assert topic.offset(EARLIEST) == 0 and starts(s3) == [0, 100, 200, 300]
@@ -48,15 +48,15 @@ def test_the_branch_that_an_unclean_election_discards_is_never_served(s3, cluste
     topic = TieredTopic(cluster, cli, "min.insync.replicas=1", "unclean.leader.election.enable=true")
     cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", "2,3", "--wait")
     cli("cluster", "elect", "preferred", "--topic", "t")
-    wait_until(lambda: topic.partition()["leader"] == 2, 60, "the preferred leader")
+    wait_until(lambda: topic.partition()["leader"] == 2, "the preferred leader")
     _, ahead, behind = cluster.nodes
     topic.fill(150)
     behind.stop()
     topic.write(300, size=1001)
     topic.await_offset(LAST_UPLOADED, 399)
     ahead.stop()
-    behind.start(seconds=60)
-    wait_until(lambda: topic.partition()["leader"] == 3, 60, "the unclean election")
+    behind.start()
+    wait_until(lambda: topic.partition()["leader"] == 3, "the unclean election")
     del topic.values[150:]
     topic.fill(400).expect_records()
 
@@ -75,13 +75,13 @@ def test_reads_cross_the_gaps_of_a_formerly_compacted_topic(cluster, node, cli):
     def offsets():
         return [int(word) for word in cli("consume", "t", "--exit", "-f", "%o\\n").split()]
     kept = [0, 9, 18, 27, 36, 39, 40, 41]
-    wait_until(lambda: offsets() == kept, 60, "the compaction")
+    wait_until(lambda: offsets() == kept, "the compaction")
     topic.configure("cleanup.policy=delete")
     topic.configure("remote.storage.enable=true", "local.retention.bytes=1")
     topic.await_offset(LOCAL_START, 40)
     assert offsets() == kept
     for start in range(40):
-        data = wait_until(lambda at=start: client.fetch("t", 0, at)[2], 30, "a remote read")
+        data = wait_until(lambda at=start: client.fetch("t", 0, at)[2], "a remote read")
         assert next(at for at, _, _ in records(data) if at >= start) == next(at for at in kept if at >= start)
 
 
@@ -141,12 +141,12 @@ def test_one_fetch_serves_all_remote_partitions_and_local_ones_do_not_wait(s3, c
     cli("produce", "local", stdin="record\n")
     node.settings["remote.fetch.max.wait.ms"] = 60_000
     restart(node)
-    client = Client(node.bootstrap, seconds=30)
-    wait_until(lambda: client.fetch("local", 0, 0)[2], 30, "the local partition")
+    client = Client(node.bootstrap)
+    wait_until(lambda: client.fetch("local", 0, 0)[2], "the local partition")
     with s3.gate:
         sizes = fetch_sizes(client, ["a", "b", "c", "local"], 60_000)
     assert [name for name, size in sizes.items() if size] == ["local"]
-    wait_until(lambda: all(fetch_sizes(client, "abc", 500).values()), 30, "one response with records of all remote partitions")
+    wait_until(lambda: all(fetch_sizes(client, "abc", 500).values()), "one response with records of all remote partitions")
 
 
 def test_more_readers_than_the_cache_has_blocks_for_download_each_byte_about_once(s3, cluster, node, cli):
@@ -155,14 +155,14 @@ def test_more_readers_than_the_cache_has_blocks_for_download_each_byte_about_onc
     cli("topic", "create", "t", "--partitions", partitions, "-c", "remote.storage.enable=true", "-c", "local.retention.ms=1000")
     client, batch = Client(node.bootstrap), record_batch([bytes(batch_bytes)])
     for partition in list(range(partitions)) * 20:
-        wait_until(lambda index=partition: client.produce("t", index, batch)[0] == 0, 30, "a write")
-    wait_until(lambda: not any(path.stat().st_size for path in node.directory.glob("data/t-*/*.log")), 60, "the uploads")
+        wait_until(lambda index=partition: client.produce("t", index, batch)[0] == 0, "a write")
+    wait_until(lambda: not any(path.stat().st_size for path in node.directory.glob("data/t-*/*.log")), "the uploads")
     node.settings["cairn.remote.storage.cache.bytes"] = 32 << 20
     restart(node)
     client, s3.sent_bytes = Client(node.bootstrap), 0
     for offset in range(0, 20, 4):
         for partition in range(partitions):
-            wait_until(lambda index=partition, at=offset: client.fetch("t", index, at, 4 * len(batch))[2], 30, "a remote read")
+            wait_until(lambda index=partition, at=offset: client.fetch("t", index, at, 4 * len(batch))[2], "a remote read")
     assert s3.sent_bytes < 1.5 * partitions * 20 * batch_bytes
 
 
@@ -191,7 +191,7 @@ def test_uploads_resume_after_the_log_start_has_passed_the_uploaded_records(s3, 
     topic.configure(*PAUSED)
     topic.write(300)
     delete_records(topic.leader, "t", 250)
-    wait_until(lambda: starts(s3) == [], 30, "the deletion of the remote segment")
+    wait_until(lambda: starts(s3) == [], "the deletion of the remote segment")
     topic.configure(*RESUMED)
     topic.await_offset(LOCAL_START, 400)
     assert starts(s3) == [250, 300]

@@ -44,14 +44,14 @@ def test_three_replicas_continue_behind_their_remote_records(s3, cluster, cli):
     lose_local_files(cluster, topic)
     start_all(cluster.nodes)
     topic.fill(200).expect_records()
-    wait_until(lambda: len(topic.partition()["isr"]) == 3, 60, "a full ISR")
+    wait_until(lambda: len(topic.partition()["isr"]) == 3, "a full ISR")
 
 
 def test_deleted_records_stay_deleted_and_a_lost_object_does_not_block_the_partition(s3, cluster, node, cli):
     use_store(cluster, s3.url)
     topic = TieredTopic(cluster, cli).fill()
     delete_records(node, "t", 150)
-    wait_until(lambda: len(s3.keys(".log")) == 3, 30, "the deletion")
+    wait_until(lambda: len(s3.keys(".log")) == 3, "the deletion")
     lose_local_files(cluster, topic)
     del s3.objects[max(s3.keys(".indexes"))]
     node.start()
@@ -65,7 +65,7 @@ def test_no_offset_is_used_again_while_the_store_is_down(s3, cluster, node, cli)
     lose_local_files(cluster, topic)
     s3.failure = (503, "SlowDown")
     node.start()
-    wait_until(lambda: "remote_storage_failing" in cli.attempt("doctor", "--json").stdout, 30, "the finding")
+    wait_until(lambda: "remote_storage_failing" in cli.attempt("doctor", "--json").stdout, "the finding")
     assert Client(node.bootstrap).produce("t", 0, record_batch([b"early"]))[0] == NOT_LEADER_OR_FOLLOWER
     s3.failure = None
     topic.write(10)

@@ -57,11 +57,11 @@ def test_a_topic_is_tiered_only_with_safe_metadata(s3, cluster, node, cli):
     assert f"cairn topic alter {META} -c retention.ms=-1" in refusal(cli, "topic", "create", "t", "-c", "remote.storage.enable=true")
     cli("topic", "alter", META, "-c", "retention.ms=-1")
     cli("topic", "create", "t", "-c", "remote.storage.enable=true")
-    wait_until(lambda: described(cli)["configs"].get("retention.bytes") == "-1", 60, "the overrides that the topic lacks")
+    wait_until(lambda: described(cli)["configs"].get("retention.bytes") == "-1", "the overrides that the topic lacks")
     cli("topic", "delete", "t")
     cli("topic", "delete", META)
     client = Client(node.bootstrap)
-    wait_until(lambda: client.call(METADATA, 1, array([string(META)])) and META in cli("topic", "list", "--internal"), 60,
+    wait_until(lambda: client.call(METADATA, 1, array([string(META)])) and META in cli("topic", "list", "--internal"),
                "the automatic creation")
     assert described(cli)["configs"]["retention.ms"] == "-1" and len(described(cli)["partitions"]) == 2
 
@@ -75,8 +75,8 @@ def test_the_metadata_grows_with_the_cluster_and_survives_the_loss_of_its_first_
     topic = TieredTopic(cluster, cli).fill()
     for one in later:
         one.start()
-    wait_until(lambda: described(cli)["configs"]["min.insync.replicas"] == "2", 60, "the higher min.insync.replicas")
-    wait_until(lambda: [sorted(one["isr"]) for one in described(cli)["partitions"]] == [[2, 3, 4]] * 2, 60, "three replicas")
+    wait_until(lambda: described(cli)["configs"]["min.insync.replicas"] == "2", "the higher min.insync.replicas")
+    wait_until(lambda: [sorted(one["isr"]) for one in described(cli)["partitions"]] == [[2, 3, 4]] * 2, "three replicas")
     assert "below 3" in refusal(cli, "cluster", "reassign", "--topic", META, "--replication-factor", 1)
     cli("cluster", "reassign", "--topic", "t", "--replication-factor", 3, "--wait")
     first.stop()

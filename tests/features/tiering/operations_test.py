@@ -35,7 +35,7 @@ def test_the_fetch_quota_gives_remote_reads_no_records_and_no_error(s3, cluster,
     topic = TieredTopic(cluster, cli).fill()
     set_quota(cli, "fetch", 100)
     client = Client(node.bootstrap)
-    wait_until(lambda: client.fetch("t", 0, 0)[2], 30, "the read that uses up the quota")
+    wait_until(lambda: client.fetch("t", 0, 0)[2], "the read that uses up the quota")
     assert [client.fetch("t", 0, 100)[::2] for _ in range(3)] == [(0, b"")] * 3
     assert client.fetch("t", 0, 400)[2]
     set_quota(cli, "fetch", UNLIMITED)

@@ -19,13 +19,13 @@ KMS_DENIED = (403, "AccessDenied", "<Message>User: someone is not authorized to 
 
 def fail_one_read(node):
     client = Client(node.bootstrap)
-    wait_until(lambda: client.fetch("t", 0, 0)[0] == -1, 60, "a failed read")
+    wait_until(lambda: client.fetch("t", 0, 0)[0] == -1, "a failed read")
 
 
 def expect_named(cluster, node, *texts, logged_as="a read failed"):
     Operator(cluster.bootstrap).expect("topic t", FAILING, *texts)
     texts = (*texts, logged_as)
-    wait_until(lambda: any(all(text in line for text in texts) for line in node.log.read_text().splitlines()), 30, "a line in the log")
+    wait_until(lambda: any(all(text in line for text in texts) for line in node.log.read_text().splitlines()), "a line in the log")
 
 
 def await_no_failure(cluster):
@@ -49,7 +49,7 @@ def test_the_manuals_policy_allows_a_segments_whole_life(s3, cluster, cli, witho
     topic.expect_records()
     s3.uploads[s3.keys(".log")[0]] = {}  # left by a repeated request
     cli("topic", "delete", "t")
-    wait_until(lambda: not s3.keys("/t-") and not s3.uploads, 60, "the deletion")
+    wait_until(lambda: not s3.keys("/t-") and not s3.uploads, "the deletion")
     assert s3.completions == 1 and set(s3.denied) <= set(without)
 
 
@@ -66,7 +66,7 @@ def test_a_missing_object_is_named_with_the_manuals_policy(s3, cluster, node, cl
 
 
 @pytest.mark.parametrize(("failure", "cause"), [
-    pytest.param((403, "InvalidObjectState"), "the object is archived", id="archived", marks=pytest.mark.asan),
+    pytest.param((403, "InvalidObjectState"), "the object is archived", id="archived"),
     pytest.param((400, "KMS.DisabledException"), "KMS.DisabledException", id="key", marks=pytest.mark.long),
     pytest.param((500, "InternalError"), "status 500 InternalError", id="server", marks=pytest.mark.long)])
 def test_an_unreadable_object_is_named_until_it_is_readable(s3, cluster, node, cli, failure, cause):
@@ -133,7 +133,7 @@ def test_the_ca_file_also_applies_to_sts(s3, node, folder, source):
             start_with_web_identity(s3, node, folder, endpoint, {"cairn.remote.storage.ca.location": folder / "ca.crt"})
         else:
             start_with_web_identity(s3, node, folder, endpoint, AWS_CA_BUNDLE=folder / "ca.crt")
-        wait_until(lambda: sts.credential_requests > 0, 30, "a request over TLS")
+        wait_until(lambda: sts.credential_requests > 0, "a request over TLS")
 
 
 def test_a_response_that_stalls_times_out(s3, cluster, node, folder):
@@ -147,10 +147,10 @@ def test_a_slow_response_with_occasional_white_space_is_awaited(s3, cluster, nod
     """The stall timeout of STS is 5 s, and that of a completion is a minute."""
     s3.post_pauses = (2,) * 8
     start_with_web_identity(s3, node, folder, s3.endpoint)
-    wait_until(lambda: s3.credential_requests > 0, 30, "the request to STS")
+    wait_until(lambda: s3.credential_requests > 0, "the request to STS")
     TieredTopic(cluster, cli, "internal.segment.bytes=10000000").write(220, size=50_000)
     s3.post_pauses = (20, 5, 5)
-    wait_until(lambda: s3.keys(".rsm-manifest"), 120, "the upload")
+    wait_until(lambda: s3.keys(".rsm-manifest"), "the upload")
     assert s3.credential_requests == s3.completions == 1
 
 
@@ -161,9 +161,9 @@ def test_concurrent_readers_share_the_fetch_quota(s3, cluster, node, cli):
     restart(node)
     cli("config", "set", "broker", "default", "remote.log.manager.fetch.max.bytes.per.second=100")
     client, offsets = Client(node.bootstrap), (0, 100, 200, 300)
-    wait_until(lambda: client.fetch("t", 0, 400)[2], 30, "the local records")
+    wait_until(lambda: client.fetch("t", 0, 400)[2], "the local records")
     with s3.gate:
         assert not any(client.fetch("t", 0, offset)[2] for offset in offsets)
-    wait_until(lambda: s3.downloads, 30, "the first read")
+    wait_until(lambda: s3.downloads, "the first read")
     time.sleep(1)
     assert len(set(s3.downloads)) == 1, s3.downloads

@@ -27,7 +27,7 @@ def test_minio_accepts_and_enforces_the_manuals_policy(cluster, node, cli, folde
         topic.expect_records()
         assert listing().count("<Key>allowed/t-") == 3
         cli("topic", "delete", "t")
-        wait_until(lambda: "ListBucketResult" in (listed := listing()) and "allowed/t-" not in listed, 60, "the deletion")
+        wait_until(lambda: "ListBucketResult" in (listed := listing()) and "allowed/t-" not in listed, "the deletion")
 
 
 @pytest.mark.parametrize(("server", "scheme"), [(minio, "https"), pytest.param(minio, "http", marks=pytest.mark.long),
@@ -55,4 +55,4 @@ def test_segments_are_uploaded_read_and_deleted(cluster, node, cli, folder, serv
         topic.expect_records()
         assert listing().count("/t-") == 3
         cli("topic", "delete", "t")
-        wait_until(lambda: "ListBucketResult" in (listed := listing()) and "/t-" not in listed, 60, "the deletion")
+        wait_until(lambda: "ListBucketResult" in (listed := listing()) and "/t-" not in listed, "the deletion")

@@ -32,7 +32,7 @@ def delete_records(node, topic, before):
 def list_offset(node, topic, timestamp):
     partitions = compact_array([struct.pack(">iiq", 0, -1, timestamp) + b"\0"])
     body = struct.pack(">ib", -1, 0) + compact_array([compact(topic) + partitions + b"\0"])
-    client = Client(node.bootstrap, seconds=40)
+    client = Client(node.bootstrap)
     response = client.call(LIST_OFFSETS, 11, body + struct.pack(">i", 30_000) + b"\0")
     client.close()
     response.take(4), response.uvarint(), response.compact(), response.uvarint(), response.take(4)
@@ -63,7 +63,7 @@ class TieredTopic:
     def leader(self):
         if len(self.cluster.nodes) == 1:
             return self.cluster.nodes[0]
-        wait_until(lambda: self.partition()["leader"] > 0, 60, "a leader")
+        wait_until(lambda: self.partition()["leader"] > 0, "a leader")
         return self.cluster.nodes[self.partition()["leader"] - 1]
 
     def write(self, count, timestamp=None, size=1000):
@@ -81,7 +81,7 @@ class TieredTopic:
         return eventually(lambda: list_offset(self.leader, self.name, timestamp))
 
     def await_offset(self, timestamp, least):
-        wait_until(lambda: self.offset(timestamp) >= least, 60, f"offset {least} for the time {timestamp}")
+        wait_until(lambda: self.offset(timestamp) >= least, f"offset {least} for the time {timestamp}")
 
     def fill(self, count=450):
         self.write(count)

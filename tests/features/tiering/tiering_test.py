@@ -29,7 +29,6 @@ def is_empty(store):
     return not any(path.is_file() and not path.name.startswith("cairn-owner-") for path in store.rglob("*"))
 
 
-@pytest.mark.asan
 @pytest.mark.tsan
 def test_records_leave_the_disk_and_stay_readable_after_a_crash(store, cluster, node, cli):
     topic = TieredTopic(cluster, cli).fill()
@@ -58,16 +57,16 @@ def test_records_leave_the_disk_and_stay_readable_after_a_crash(store, cluster, 
 def test_delete_records_retention_and_topic_deletion_free_the_store(store, cluster, node, cli):
     topic = TieredTopic(cluster, cli).fill()
     delete_records(topic.leader, "t", 150)
-    wait_until(lambda: segments(store) == [100, 200, 300], 30, "the deletion of the first segment")
+    wait_until(lambda: segments(store) == [100, 200, 300], "the deletion of the first segment")
     assert Client(topic.leader.bootstrap).fetch("t", 0, 149)[0] == 1
     topic.expect_records(150)
     topic.configure("retention.bytes=200000")
-    wait_until(lambda: segments(store) == [200, 300], 30, "retention")
+    wait_until(lambda: segments(store) == [200, 300], "retention")
     assert topic.offset(EARLIEST) == 200
     topic.expect_records(200)
     cli("topic", "delete", "t")
-    wait_until(lambda: is_empty(store), 30, "an empty store")
-    wait_until(lambda: metrics(node)["kafka_server_brokertopicmetrics_remotecopyrequests_total"] == {"": 4}, 30, "only the total")
+    wait_until(lambda: is_empty(store), "an empty store")
+    wait_until(lambda: metrics(node)["kafka_server_brokertopicmetrics_remotecopyrequests_total"] == {"": 4}, "only the total")
 
 
 def test_switching_off_keeps_or_deletes_the_remote_records_as_requested(store, cluster, cli):
@@ -79,7 +78,7 @@ def test_switching_off_keeps_or_deletes_the_remote_records_as_requested(store, c
     assert segments(store) == [0, 100, 200, 300]
     topic.expect_records()
     topic.configure("remote.storage.enable=false", "remote.log.delete.on.disable=true")
-    wait_until(lambda: is_empty(store), 30, "an empty store")
+    wait_until(lambda: is_empty(store), "an empty store")
     topic.expect_records(400)
 
 
@@ -100,7 +99,7 @@ def test_an_open_transaction_is_not_uploaded(store, cluster, cli):
             topic.await_offset(LATEST, count)
         time.sleep(1)
         assert segments(store) == []
-    wait_until(lambda: segments(store) == [0, 1], 30, "the uploads after the commit")
+    wait_until(lambda: segments(store) == [0, 1], "the uploads after the commit")
 
 
 def test_a_share_group_reads_both_tiers(store, cluster, cli):
@@ -117,10 +116,10 @@ def test_a_follower_that_is_behind_copies_only_the_tail_and_then_leads(store, cl
     second.stop()
     topic.fill(500)
     second.start()
-    wait_until(lambda: len(topic.partition()["isr"]) == 3, 60, "the follower's return")
+    wait_until(lambda: len(topic.partition()["isr"]) == 3, "the follower's return")
     assert metric(second, "kafka_server_brokertopicmetrics_buildremotelogauxstaterequests_total") >= 1
     assert [int(path.stem) for path in (second.directory / "data/t-0").glob("*.log")] == [500]
     first.stop()
-    wait_until(lambda: topic.leader is second, 60, "the election")
+    wait_until(lambda: topic.leader is second, "the election")
     topic.fill(200).expect_records()
     assert third.process.poll() is None

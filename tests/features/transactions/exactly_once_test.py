@@ -10,6 +10,7 @@ import time
 import pytest
 
 from copiers import Copier, assert_copied, example, feed
+from waiting import WAIT_SECONDS
 
 pytestmark = pytest.mark.seconds(30)
 SECONDS = int(os.environ.get("CAIRN_SECONDS", 20))
@@ -45,7 +46,7 @@ def inject_faults(cluster, copiers, chance):
             node = chance.choice(cluster.nodes)
             node.kill()
             time.sleep(chance.uniform(0, 1))
-            node.start(seconds=60)
+            node.start()
             kills["node"] += 1
     return kills
 
@@ -67,8 +68,8 @@ def test_the_copy_is_exact_while_copiers_and_nodes_fail(cluster, cli):
             stack.callback(lambda copier=copier: print(copier.tail()))
         print(inject_faults(cluster, copiers, random.Random(seed)))
         for feeder in feeders:
-            assert feeder.wait(120) == 0, "the lines were not delivered"
+            assert feeder.wait(WAIT_SECONDS) == 0, "the lines were not delivered"
         assert_copied(cluster.bootstrap, "to", [count] * PARTITIONS)
         for copier in copiers:
             copier.process.terminate()
-            assert copier.process.wait(60) == 0, "a copier failed"
+            assert copier.process.wait(WAIT_SECONDS) == 0, "a copier failed"

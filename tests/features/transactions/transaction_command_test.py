@@ -94,7 +94,7 @@ def test_invalid_arguments_are_rejected(cli):
 def test_a_completed_transaction_shows_when_it_began(cli):
     cli("topic", "create", "done", "--partitions", 1)
     cli("produce", "done", "--transactional-id", "ended", stdin="one\n")
-    wait_for_records(lambda: "CompleteCommit" in output(cli, "transaction", "describe", "ended"), 60, "its markers")
+    wait_for_records(lambda: "CompleteCommit" in output(cli, "transaction", "describe", "ended"), "its markers")
     printed = output(cli, "transaction", "describe", "ended")
     has(printed, "last transaction began at")
     assert "open since" not in printed, printed

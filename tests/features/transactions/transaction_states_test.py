@@ -99,7 +99,7 @@ def responses_of(node):
     assert producer.client.create_topic("t") == 0
     assert producer.client.create_topic("__consumer_offsets") == 0
     transactions = {case: Transaction(producer, case) for case in CASES}
-    wait_until(lambda: has_settled(producer.client, transactions), 60, "the intended state of every transaction")
+    wait_until(lambda: has_settled(producer.client, transactions), "the intended state of every transaction")
     return {case: one.send(case[2], one.epoch + EPOCHS[case[3]]) for case, one in transactions.items()}
 
 
@@ -108,7 +108,6 @@ def record_kafka():
         return responses_of(kafka)
 
 
-@pytest.mark.asan
 @pytest.mark.cluster(**SETTINGS)
 def test_the_coordinator_responds_as_kafkas(node):
     assert_same_as_kafka(responses_of(node), kafka_transcript("transaction_states", record_kafka), DELIBERATE)

@@ -44,9 +44,9 @@ COMMIT, ABORT = True, False
 
 
 def create_topic(node, partitions=1, **configs):
-    client = Client(node.bootstrap, 60)
+    client = Client(node.bootstrap)
     assert client.create_topic("t", partitions, **configs) == 0
-    wait_until(lambda: client.latest_offset("t", partitions - 1) is not None, 60, "the leaders")
+    wait_until(lambda: client.latest_offset("t", partitions - 1) is not None, "the leaders")
     return client
 
 
@@ -57,7 +57,7 @@ def client(node):
 
 
 def await_stable(client, end, topic="t"):
-    wait_for_records(lambda: fetch(client, topic, 0).last_stable == end, 60, f"the last stable offset {end}")
+    wait_for_records(lambda: fetch(client, topic, 0).last_stable == end, f"the last stable offset {end}")
 
 
 def committed_values(node):
@@ -74,11 +74,10 @@ def test_consecutive_transactions_get_no_error_V4_C40_R11(node, client):
     assert committed_values(node) == [str(number) for number in range(0, 200, 2)]
 
 
-@pytest.mark.asan
 def test_batches_that_wait_for_the_coordinator_together_arrive_whole_V9_V13(node):
     client = create_topic(node, partitions=8)
     owner = Owner(node.bootstrap, "a")
-    others = [Client(node.bootstrap, 60) for _ in range(8)]
+    others = [Client(node.bootstrap) for _ in range(8)]
     for partition, other in enumerate(others):
         for part in range(3):
             other.send(PRODUCE, 12, owner.produce_body("t", [bytes([partition, part]) * 2000], partition))
@@ -101,7 +100,6 @@ def test_partitions_are_added_without_verification_V16(node, client):
     await_stable(client, 2)
 
 
-@pytest.mark.asan
 def test_a_deleted_topic_blocks_no_transaction_M3(node, client):
     run(CAIRN, "-b", node.bootstrap, "topic", "create", "gone")
     owner = Owner(node.bootstrap, "a")
@@ -111,7 +109,6 @@ def test_a_deleted_topic_blocks_no_transaction_M3(node, client):
     assert owner.write("t", b"next") == (0, 2)
 
 
-@pytest.mark.asan
 def test_each_marker_of_one_producer_gets_its_own_result_M6(client):
     assert write_markers(client, [(7, 5, "t")]) == [0]
     assert write_markers(client, [(7, 4, "t"), (7, 5, "t"), (7, 5, "missing")]) == [OLD_EPOCH, 0, 3]
@@ -129,7 +126,6 @@ def test_offsets_and_records_are_settled_before_the_next_transaction_M5_O1(node,
         assert owner.end(COMMIT) == 0
 
 
-@pytest.mark.asan
 def test_a_transaction_survives_a_kill_at_every_step_C32_C38_O9(node, client):
     owner = Owner(node.bootstrap, "a")
     assert repeat(lambda: coordinator_of(client, "g", 0))[0] == 0
@@ -138,16 +134,15 @@ def test_a_transaction_survives_a_kill_at_every_step_C32_C38_O9(node, client):
     for step in steps:
         node.kill()
         node.start()
-        owner.client = Client(node.bootstrap, 60)
+        owner.client = Client(node.bootstrap)
         assert coordinator_of(owner.client, "a", 1)[0] == 0 and coordinator_of(owner.client, "g", 0)[0] == 0
-        wait_until(lambda: owner.client.latest_offset("t") is not None, 60, "the leader")
+        wait_until(lambda: owner.client.latest_offset("t") is not None, "the leader")
         assert (code := step()) in (0, UNSTABLE), code
-    wait_for_records(lambda: stable_offset(owner.client, "g", "t") == (0, 7), 60, "the committed offset")
+    wait_for_records(lambda: stable_offset(owner.client, "g", "t") == (0, 7), "the committed offset")
     # The end of the log is not known: a restart may write the marker again.
-    wait_for_records(lambda: committed_values(node) == ["x"], 60, "the committed record")
+    wait_for_records(lambda: committed_values(node) == ["x"], "the committed record")
 
 
-@pytest.mark.asan
 def test_read_committed_stops_at_the_last_stable_offset_S1_S9_S10_S20_S24_R16(node, client):
     now = int(time.time() * 1000)
     assert client.produce("t", 0, record_batch([b"plain"], now - 1000)) == (0, 0)
@@ -196,7 +191,7 @@ def new_producer_id(client):
 def test_no_producer_id_is_issued_twice_P2_P3(node):
     given = []
     for _ in range(3):
-        clients = [Client(node.bootstrap, 60) for _ in range(4)]
+        clients = [Client(node.bootstrap) for _ in range(4)]
         for client in clients:
             for _ in range(300):  # together more than one block of IDs
                 client.send(INIT_PRODUCER_ID, 1, string(None) + struct.pack(">i", 0))
@@ -207,7 +202,7 @@ def test_no_producer_id_is_issued_twice_P2_P3(node):
 
 
 def test_an_empty_cluster_lists_no_transactions_P7(node):
-    response = Client(node.bootstrap, 60).call(LIST_TRANSACTIONS, 0, compact_array([]) + compact_array([]) + b"\0")
+    response = Client(node.bootstrap).call(LIST_TRANSACTIONS, 0, compact_array([]) + compact_array([]) + b"\0")
     assert response.take(8) == bytes(6) + b"\1\1"
 
 
@@ -227,37 +222,35 @@ def test_hanging_offset_commits_are_found_P6(node, client):
     def found():
         done = subprocess.run([CAIRN, "-b", node.bootstrap, "transaction", "find-hanging", "--json"], capture_output=True)
         return [(one["topic"], one["producer_id"]) for one in json.loads(done.stdout)]
-    wait_for_records(lambda: found() == [("__consumer_offsets", 4711)], 60, "a hanging transaction of offsets")
+    wait_for_records(lambda: found() == [("__consumer_offsets", 4711)], "a hanging transaction of offsets")
 
 
-@pytest.mark.asan
 @pytest.mark.cluster(size=3)
 def test_other_nodes_return_not_coordinator_and_a_new_leader_detects_a_retry_C34_V15(cluster):
-    client = Client(cluster.nodes[0].bootstrap, 60)
+    client = Client(cluster.nodes[0].bootstrap)
     assert client.create_topic("t", 1, 3) == 0
     _, coordinator = repeat(lambda: coordinator_of(client, "a", 1))
     owner = Owner(cluster.nodes[coordinator - 1].bootstrap, "a")
-    at_coordinator, owner.client = owner.client, Client(cluster.nodes[coordinator % 3].bootstrap, 60)
+    at_coordinator, owner.client = owner.client, Client(cluster.nodes[coordinator % 3].bootstrap)
     assert owner.end(ABORT) == NOT_COORDINATOR
     body = owner.produce_body("t", [b"once"])
-    leader = wait_until(lambda: at_coordinator.partitions("t")[0][0], 60, "a leader")
+    leader = wait_until(lambda: at_coordinator.partitions("t")[0][0], "a leader")
 
     def written_at(node):
-        return owner.produce_answer(Client(node.bootstrap, 60).call(PRODUCE, 12, body))
-    wait_for_records(lambda: written_at(cluster.nodes[leader - 1]) == (0, 0), 60, "the first write")
+        return owner.produce_answer(Client(node.bootstrap).call(PRODUCE, 12, body))
+    wait_for_records(lambda: written_at(cluster.nodes[leader - 1]) == (0, 0), "the first write")
     cluster.nodes[leader - 1].kill()
     others = [node for node in cluster.nodes if node is not cluster.nodes[leader - 1]]
-    again = wait_until(lambda: [response for response in map(written_at, others) if response[0] == 0], 60, "the retry")
+    again = wait_until(lambda: [response for response in map(written_at, others) if response[0] == 0], "the retry")
     assert again == [(0, 0)], again
-    cluster.nodes[leader - 1].start(seconds=60)
+    cluster.nodes[leader - 1].start()
 
 
-@pytest.mark.asan
 @pytest.mark.cluster(size=3)
 def test_init_producer_id_is_retriable_without_a_controller_P1(cluster):
     for node in cluster.nodes[1:]:
         node.kill()
-    client = Client(cluster.nodes[0].bootstrap, 60)
+    client = Client(cluster.nodes[0].bootstrap)
     assert new_producer_id(client)[0] == LOADING
     for node in cluster.nodes[1:]:
         node.spawn()

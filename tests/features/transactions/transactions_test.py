@@ -14,11 +14,11 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from cairn_process import PYTHON
 from copiers import Copier, first_difference, jvm, librdkafka
 from needs import need_clients, need_jars
-from waiting import wait_for_records
+from waiting import WAIT_SECONDS, wait_for_records
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.tsan, pytest.mark.seconds(50)]
 SECONDS, SEED = float(os.environ.get("CAIRN_SECONDS", 25)), int(os.environ.get("CAIRN_SEED", 7))
-PARTITIONS, TIMEOUT = 4, 120
+PARTITIONS = 4
 GROUPS = {"natives": [librdkafka, librdkafka], "jvms": [jvm]}
 
 
@@ -28,7 +28,7 @@ def write_some(producer, counts, chance):
         index = chance.randrange(PARTITIONS)
         producer.produce("in", str(counts[index]), partition=index)
         counts[index] += 1
-    assert producer.flush(TIMEOUT) == 0, "the input is not acknowledged"
+    assert producer.flush(WAIT_SECONDS) == 0, "the input is not acknowledged"
 
 
 def committed_of(bootstrap, topic, counts):
@@ -37,7 +37,7 @@ def committed_of(bootstrap, topic, counts):
                          "auto.offset.reset": "earliest", "enable.auto.commit": False})
     consumer.assign([TopicPartition(topic, index, 0) for index in range(PARTITIONS)])
     found = {index: [] for index in range(PARTITIONS)}
-    deadline, quiet = time.monotonic() + TIMEOUT, 0
+    deadline, quiet = time.monotonic() + WAIT_SECONDS, 0
     while time.monotonic() < deadline and quiet < 10:
         records = [record for record in consumer.consume(500, 0.2) if not record.error()]
         for record in records:
@@ -57,14 +57,14 @@ def wait_for_group(bootstrap, name, counts, copiers):
         for copier in copiers:
             copier.keep()
         try:
-            return [place.offset for place in group.committed(places, TIMEOUT)] == counts
+            return [place.offset for place in group.committed(places, WAIT_SECONDS)] == counts
         except KafkaException as failure:
             # The coordinator moves when a restarted node regains its leaders, and librdkafka leaves this retry to its caller.
             if failure.args[0].code() != KafkaError.NOT_COORDINATOR:
                 raise
             return False
 
-    wait_for_records(all_copied, TIMEOUT, f"the commit of {counts} by {name}")
+    wait_for_records(all_copied, f"the commit of {counts} by {name}")
     group.close()
 
 
@@ -100,7 +100,7 @@ def test_foreign_clients_copy_exactly_once_while_they_and_the_nodes_are_killed(c
                 node = cluster.nodes[kills % 3]
                 node.kill()
                 write_some(producer, counts, chance)
-                node.start(seconds=TIMEOUT)
+                node.start()
                 kills += 1
             for copier in copiers:
                 copier.keep()

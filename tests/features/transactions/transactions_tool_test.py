@@ -13,6 +13,7 @@ from kafka_process import Toolbox
 from left_open import Producer
 from needs import need_jars
 from transcripts import assert_same_as_kafka, kafka_transcript
+from waiting import WAIT_SECONDS
 
 FORGOTTEN = 4711  # a producer ID that no coordinator has issued
 SETTINGS = {"transaction.partition.verification.enable": "false", "transaction.state.log.replication.factor": 1,
@@ -80,7 +81,7 @@ def outputs_of_kafkas_tool(broker):
 
 
 def cairns_tool(*arguments):
-    done = subprocess.run([CAIRN, "kafka-transactions", *arguments], text=True, capture_output=True, timeout=120)
+    done = subprocess.run([CAIRN, "kafka-transactions", *arguments], text=True, capture_output=True, timeout=WAIT_SECONDS)
     return done.returncode, done.stdout
 
 

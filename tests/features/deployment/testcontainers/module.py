@@ -7,6 +7,7 @@ from confluent_kafka import Consumer, Producer
 from testcontainers.community.kafka import KafkaContainer
 from testcontainers.core.container import DockerContainer
 from testcontainers.core.wait_strategies import LogMessageWaitStrategy
+from waiting import WAIT_SECONDS
 
 CASES = {
     "empty": lambda image: DockerContainer(image, command="sh -c 'echo up; exec sleep 600'", ports=[9092])
@@ -20,7 +21,7 @@ def pass_record(bootstrap):
     """Returns the time at which the record was read."""
     producer = Producer({"bootstrap.servers": bootstrap})
     producer.produce("greetings", b"hello")
-    assert producer.flush(30) == 0
+    assert producer.flush(WAIT_SECONDS) == 0
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "test", "auto.offset.reset": "earliest"})
     consumer.subscribe(["greetings"])
     message = consumer.poll(30)
