@@ -8,6 +8,7 @@ import time
 from confluent_kafka import Consumer, Producer
 
 from command_line import Cli
+from waiting import WAIT_SECONDS
 
 
 class Applications(contextlib.ExitStack):
@@ -35,7 +36,7 @@ class Applications(contextlib.ExitStack):
                 self.failures.append(error)
         thread = threading.Thread(target=guarded, daemon=True)
         thread.start()
-        self.callback(thread.join, 120)
+        self.callback(thread.join, WAIT_SECONDS)
 
     def repeat(self, action, pause):
         def loop():

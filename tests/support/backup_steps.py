@@ -12,7 +12,7 @@ from container_image import succeeds
 from needs import skip
 from s3_mock import BUCKET, KEY_ID, SECRET
 from s3_servers import ENVIRONMENT, PROGRAMS
-from waiting import wait_for_records
+from waiting import WAIT_SECONDS, wait_for_records
 
 KEYS = {"AWS_ACCESS_KEY_ID": KEY_ID, "AWS_SECRET_ACCESS_KEY": SECRET}
 MINIO_SETTINGS = " ".join(f"{key}={value}" for key, value in ENVIRONMENT.items() if key.startswith("MINIO"))
@@ -30,7 +30,7 @@ def derived_image(name, dockerfile, *files):
         pathlib.Path(folder, "Dockerfile").write_text(dockerfile)
         for file in files:
             shutil.copy(file, folder)
-        run("docker", "build", "--network", "host", "--tag", name, folder, seconds=600)
+        run("docker", "build", "--network", "host", "--tag", name, folder, seconds=4 * WAIT_SECONDS)
     try:
         yield name
     finally:

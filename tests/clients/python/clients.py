@@ -12,6 +12,8 @@ import uuid
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions, NewTopic
 
+from limits import WAIT_SECONDS
+
 BOOTSTRAP = sys.argv[1]
 RUN = uuid.uuid4().hex[:8]
 
@@ -43,7 +45,7 @@ def may_mend(error):
 
 def retry(call, *arguments, done=(), **options):
     """librdkafka leaves some retries to the application. An error in `done` means that an earlier attempt succeeded."""
-    deadline = time.monotonic() + 40
+    deadline = time.monotonic() + WAIT_SECONDS
     while True:
         try:
             return call(*arguments, **options)
@@ -59,7 +61,9 @@ def ask(what, *arguments, done=()):
     """The result of an administrative request, with retries."""
     def request():
         futures = what(*arguments)
-        return {key: future.result(20) for key, future in futures.items()} if isinstance(futures, dict) else futures.result(20)
+        if isinstance(futures, dict):
+            return {key: future.result(WAIT_SECONDS) for key, future in futures.items()}
+        return futures.result(WAIT_SECONDS)
     return retry(request, done=done)
 
 
@@ -76,7 +80,7 @@ def offsets(call, *arguments, **options):
 
 def expect_metadata(read, expected):
     """Repeats the read, because it may reach a broker that has not applied the last change yet."""
-    deadline = time.monotonic() + 40
+    deadline = time.monotonic() + WAIT_SECONDS
     while (found := read()) != expected:
         assert time.monotonic() < deadline, f"{found} instead of {expected}"
         time.sleep(0.2)
@@ -101,7 +105,7 @@ def group_consumer(group, **settings):
                      "enable.auto.commit": False, "session.timeout.ms": 6000, "heartbeat.interval.ms": 500, **settings})
 
 
-def drain(consumers, count, seconds=30):
+def drain(consumers, count, seconds=WAIT_SECONDS):
     """(topic, partition, offset, key, value) of `count` records read by the consumers together."""
     records, deadline = [], time.monotonic() + seconds
     while len(records) < count and time.monotonic() < deadline:
@@ -126,7 +130,7 @@ for codec in ("none", "gzip", "snappy", "lz4", "zstd"):
             producer.produce(topic, key=str(i % 17), value=f"{i:06d}" + "x" * 50, headers={"n": str(i)},
                              on_delivery=lambda error, _: error and failures.append(error))
             producer.poll(0)
-        assert producer.flush(30) == 0 and not failures, failures[:3]
+        assert producer.flush(WAIT_SECONDS) == 0 and not failures, failures[:3]
         consumer = group_consumer(f"g-{topic}")
         consumer.subscribe([topic])
         records = drain([consumer], 3000)
@@ -147,14 +151,14 @@ for strategy in ("range", "cooperative-sticky"):
         producer = plain_producer()
         for i in range(600):
             producer.produce(topic, partition=i % 6, value=str(i))
-        assert producer.flush(30) == 0
+        assert producer.flush(WAIT_SECONDS) == 0
         first = group_consumer(group, **{"partition.assignment.strategy": strategy})
         first.subscribe([topic])
         head = drain([first], 60)
         offsets(first.commit, asynchronous=False)
         second = group_consumer(group, **{"partition.assignment.strategy": strategy})
         second.subscribe([topic])
-        deadline = time.monotonic() + 60
+        deadline = time.monotonic() + WAIT_SECONDS
         seen = {record[1:3] for record in head}
         while time.monotonic() < deadline:
             for consumer in (first, second):
@@ -167,7 +171,7 @@ for strategy in ("range", "cooperative-sticky"):
         if len(first.assignment()) != 3 or len(second.assignment()) != 3:
             timed_out(f"an even assignment, instead of {first.assignment()} and {second.assignment()},")
         second.close()
-        deadline = time.monotonic() + 60
+        deadline = time.monotonic() + WAIT_SECONDS
         while len(first.assignment()) != 6 and time.monotonic() < deadline:
             first.poll(0.1)
         if len(first.assignment()) != 6:
@@ -195,7 +199,7 @@ def retention(topic):
 
 def groups():
     """All that are listed, once every broker has answered."""
-    deadline = time.monotonic() + 40
+    deadline = time.monotonic() + WAIT_SECONDS
     while (listed := ask(admin.list_consumer_groups)).errors:
         if time.monotonic() > deadline:
             timed_out(f"a list of groups without the errors {listed.errors}")
@@ -218,7 +222,7 @@ def _():
     expect_metadata(lambda: len(retry(producer.list_topics, topic, 10).topics[topic].partitions), 4)
     for i in range(40):
         producer.produce(topic, partition=i % 4, value=str(i))
-    assert producer.flush(30) == 0
+    assert producer.flush(WAIT_SECONDS) == 0
     consumer = group_consumer(group)
     consumer.subscribe([topic])
     drain([consumer], 40)
@@ -232,7 +236,7 @@ def _():
     ask(admin.delete_consumer_groups, [group], done=(KafkaError.GROUP_ID_NOT_FOUND,))
     assert group not in groups()
     ask(admin.delete_topics, [topic], done=(KafkaError.UNKNOWN_TOPIC_OR_PART,))
-    deadline = time.monotonic() + 10
+    deadline = time.monotonic() + WAIT_SECONDS
     while topic in retry(admin.list_topics, timeout=10).topics:
         if time.monotonic() > deadline:
             timed_out("the deletion of the topic")
@@ -247,7 +251,7 @@ def _():
     base = int(time.time() * 1000) - 100000
     for i in range(100):
         producer.produce(topic, value=str(i), timestamp=base + i * 10)
-    assert producer.flush(30) == 0
+    assert producer.flush(WAIT_SECONDS) == 0
     consumer = group_consumer(f"t-{RUN}")
     found = offsets(consumer.offsets_for_times, [TopicPartition(topic, 0, base + 305)], 10)
     assert found == [31], found
@@ -265,10 +269,10 @@ def _():
     create(topic, 2)
     producer = kafka.KafkaProducer(bootstrap_servers=BOOTSTRAP, acks="all", compression_type="gzip")
     for future in [producer.send(topic, value=str(i).encode(), key=str(i).encode()) for i in range(500)]:
-        future.get(timeout=20)
+        future.get(timeout=WAIT_SECONDS)
     producer.close()
     consumer = kafka.KafkaConsumer(topic, bootstrap_servers=BOOTSTRAP, group_id=f"k-{RUN}", auto_offset_reset="earliest",
-                                   enable_auto_commit=False, consumer_timeout_ms=15000)
+                                   enable_auto_commit=False, consumer_timeout_ms=WAIT_SECONDS * 1000)
     seen = set()
     while len(seen) < 500:
         try:

@@ -18,6 +18,8 @@ from kafka import KafkaConsumer, KafkaProducer
 from kafka.errors import KafkaTimeoutError
 from kafka.net.sasl.oauth import AbstractTokenProvider
 
+from limits import WAIT_SECONDS
+
 bootstrap, protocol, mechanism, ca, user, password, *token_url = sys.argv[1:]
 
 
@@ -61,24 +63,24 @@ producer = Producer(confluent(password))
 failures = []
 for i in range(100):
     producer.produce(topic, f"c{i}", on_delivery=lambda error, _: failures.append(error) if error else None)
-assert producer.flush(30) == 0 and not failures, failures
+assert producer.flush(WAIT_SECONDS) == 0 and not failures, failures
 other = KafkaProducer(**python(password))
 for i in range(100):
     other.send(topic, f"p{i}".encode())
-other.flush(30)
+other.flush(WAIT_SECONDS)
 other.close()
 wanted = {f"{letter}{i}" for letter in "cp" for i in range(100)}
 
 reader = Consumer(confluent(password) | {"group.id": f"g{protocol}{mechanism}", "auto.offset.reset": "earliest"})
 reader.subscribe([topic])
-read, deadline = set(), time.monotonic() + 30
+read, deadline = set(), time.monotonic() + WAIT_SECONDS
 while read != wanted and time.monotonic() < deadline:
     message = reader.poll(0.5)
     if message and not message.error():
         read.add(message.value().decode())
 reader.close()
 assert read == wanted, f"confluent-kafka read {len(read)}"
-reader = KafkaConsumer(topic, **python(password), auto_offset_reset="earliest", consumer_timeout_ms=30000)
+reader = KafkaConsumer(topic, **python(password), auto_offset_reset="earliest", consumer_timeout_ms=WAIT_SECONDS * 1000)
 read = set()
 for record in reader:
     read.add(record.value.decode())
@@ -88,7 +90,7 @@ reader.close()
 assert read == wanted, f"kafka-python read {len(read)}"
 
 if mechanism:
-    errors, deadline = [], time.monotonic() + 30
+    errors, deadline = [], time.monotonic() + WAIT_SECONDS
     rejected = Producer(confluent("wrong") | {"log_level": 0, "error_cb": lambda error: errors.append(error.code())})
     rejected.produce(topic, "rejected")
     while ConfluentError._AUTHENTICATION not in errors and time.monotonic() < deadline:
@@ -97,7 +99,7 @@ if mechanism:
     rejected.purge()
     # kafka-python retries until its bootstrap timeout, and reports the cause only in its log. If it reads the error
     # response together with the end of the connection, it reports only the latter.
-    log, deadline = io.StringIO(), time.monotonic() + 30
+    log, deadline = io.StringIO(), time.monotonic() + WAIT_SECONDS
     logging.getLogger("kafka").addHandler(logging.StreamHandler(log))
     while not any(cause in log.getvalue() for cause in ("SaslAuthenticationFailedError", "socket disconnected")):
         assert time.monotonic() < deadline, f"kafka-python logged no rejection of a wrong password:\n{log.getvalue()}"

@@ -9,6 +9,8 @@ import time
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
+from limits import WAIT_SECONDS
+
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 TOPICS = {
     **{f"t-{codec}": {"compression.type": "producer"} for codec in CODECS},
@@ -38,7 +40,7 @@ def admin(bootstrap):
 
 def producer(bootstrap, **more):
     return Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "linger.ms": 5,
-                     "message.timeout.ms": 60000, **{k.replace("_", "."): v for k, v in more.items()}})
+                     "message.timeout.ms": WAIT_SECONDS * 1000, **{k.replace("_", "."): v for k, v in more.items()}})
 
 
 def consumer(bootstrap, group="reader", **more):
@@ -55,7 +57,7 @@ def write(to, topic, first, count, partitions=2):
                    on_delivery=lambda error, message: failed.append(error) if error else None)
         if i % 500 == 499:
             to.poll(0)
-    assert to.flush(60) == 0 and not failed, failed[:3]
+    assert to.flush(WAIT_SECONDS) == 0 and not failed, failed[:3]
 
 
 def read(bootstrap, topic, isolation="read_committed", partitions=2):
@@ -66,7 +68,7 @@ def read(bootstrap, topic, isolation="read_committed", partitions=2):
     try:
         for partition in range(partitions):
             client.assign([TopicPartition(topic, partition, OFFSET_BEGINNING)])
-            deadline = time.monotonic() + 30
+            deadline = time.monotonic() + WAIT_SECONDS
             while True:
                 message = client.poll(1)
                 assert time.monotonic() < deadline, f"{topic}-{partition} has no end behind {found[-1:]}"
@@ -90,8 +92,8 @@ def text(data):
 def create(bootstrap, state):
     wanted = [NewTopic(name, 2, 1, config={k: str(v) for k, v in config.items()}) for name, config in TOPICS.items()]
     client = admin(bootstrap)  # it must outlive its futures
-    for done in client.create_topics(wanted, request_timeout=60).values():
-        done.result(60)
+    for done in client.create_topics(wanted, request_timeout=WAIT_SECONDS).values():
+        done.result(WAIT_SECONDS)
 
 
 def commit(bootstrap, group, topic, **more):
@@ -99,7 +101,7 @@ def commit(bootstrap, group, topic, **more):
     client = consumer(bootstrap, group, **more)
     client.subscribe([topic])
     got = 0
-    deadline = time.monotonic() + 60
+    deadline = time.monotonic() + WAIT_SECONDS
     while got < 50:
         message = client.poll(0.5)
         assert time.monotonic() < deadline, f"group {group} got {got} records"
@@ -112,25 +114,25 @@ def commit(bootstrap, group, topic, **more):
 def committed(bootstrap, group):
     client = consumer(bootstrap, group)
     topics = [TopicPartition(topic, p) for topic in ("t-none", "t-gzip", "t-lz4") for p in range(2)]
-    found = [[one.topic, one.partition, one.offset] for one in client.committed(topics, timeout=30)]
+    found = [[one.topic, one.partition, one.offset] for one in client.committed(topics, timeout=WAIT_SECONDS)]
     client.close()
     return found
 
 
 def transactions(bootstrap):
     client = producer(bootstrap, transactional_id="committing", compression_type="lz4")
-    client.init_transactions(60)
+    client.init_transactions(WAIT_SECONDS)
     for round_ in range(3):
         client.begin_transaction()
         write(client, "t-transactions", round_ * 100, 100)
-        (client.abort_transaction if round_ == 1 else client.commit_transaction)(60)
+        (client.abort_transaction if round_ == 1 else client.commit_transaction)(WAIT_SECONDS)
 
 
 def leave_open(bootstrap):
     """A transaction that nobody ends: the process dies within it."""
     write(producer(bootstrap), "t-open", 0, 20)
     client = producer(bootstrap, transactional_id="hanging", transaction_timeout_ms=15 * 60000)
-    client.init_transactions(60)
+    client.init_transactions(WAIT_SECONDS)
     client.begin_transaction()
     write(client, "t-open", 20, 20)
     os._exit(0)
@@ -148,11 +150,11 @@ def fill(bootstrap, state):
     for topic in ("t-compact",):  # tombstones
         client = producer(bootstrap)
         client.produce(topic, key="k3", value=None, partition=1)
-        client.flush(30)
+        client.flush(WAIT_SECONDS)
     client = admin(bootstrap)
     answer = client.delete_records([TopicPartition("t-cut", p, 123) for p in range(2)])
     for done in answer.values():
-        done.result(30)
+        done.result(WAIT_SECONDS)
     commit(bootstrap, "g-classic", "t-none")
     commit(bootstrap, "g-consumer", "t-gzip", group_protocol="consumer")
     transactions(bootstrap)
@@ -172,7 +174,7 @@ def remember(bootstrap, state):
 def by_time(bootstrap):
     client = consumer(bootstrap)
     asked = [TopicPartition("t-zstd", p, 1700000000000 + 1234) for p in range(2)]
-    found = [[one.partition, one.offset] for one in client.offsets_for_times(asked, timeout=30)]
+    found = [[one.partition, one.offset] for one in client.offsets_for_times(asked, timeout=WAIT_SECONDS)]
     client.close()
     return found
 
@@ -223,7 +225,7 @@ def work(bootstrap, state):
 def end_open(bootstrap, state):
     """Kafka's coordinator still knows the open transaction: its successor aborts it."""
     client = producer(bootstrap, transactional_id="hanging", transaction_timeout_ms=15 * 60000)
-    client.init_transactions(60)
+    client.init_transactions(WAIT_SECONDS)
     values = [record[5] for record in read(bootstrap, "t-open")]
     assert len(values) == 20, f"{len(values)} records are committed"
 

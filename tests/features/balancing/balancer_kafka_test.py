@@ -95,13 +95,13 @@ def test_a_migrated_cluster_only_proposes_and_returns_to_kafka_during_a_move(fol
         assert cli.json("cluster", "balance")["mode"] == "unavailable"
         cluster.replace_all("cairn")
         cli("config", "set", "broker", "default", "cairn.balancer.settle.ms=0")
-        time.sleep(3)
+        time.sleep(3)  # several intervals of the balancer
         report = cli.json("cluster", "balance")
         assert report["mode"] == "proposing" and len(report["moves"]) == 4 and loads(report) == {2: 8, 3: 0}, report
         cli("config", "set", "broker", "default", "cairn.balancer.enable=true", "cairn.balancer.min.bytes.per.second=1000",
             "cairn.balancer.max.bytes.per.second=1000")
         await_report(cli, lambda report: report["in_progress"], "a move")
-        cli("config", "set", "broker", "default", "cairn.balancer.settle.ms=60000")  # so that the target's stop cancels nothing
+        cli("config", "set", "broker", "default", "cairn.balancer.settle.ms=3600000")  # the target's stop must cancel nothing
         cluster.replace_all("kafka")
         await_rest(cli, lambda report: loads(report)[3] > 0)
         assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) == 32_000

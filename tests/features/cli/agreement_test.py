@@ -8,7 +8,7 @@ import pytest
 from command_line import Cli
 from node_metrics import metrics
 from protection import PASSWORD, add_authorizer, client_settings, write_properties
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import DELETE_RECORDS, Client, array, string
 
 pytestmark = pytest.mark.seconds(10)
@@ -22,7 +22,7 @@ def test_the_lag_counts_no_deleted_records(node, cli):
     cli("produce", "t", stdin="record\n" * 1000)
     cli("group", "reset", "g", "--topic", "t", "--to", 10)
     with contextlib.closing(Client(node.bootstrap)) as client:
-        client.call(DELETE_RECORDS, 0, array([string("t") + array([struct.pack(">iq", 0, 900)])]) + struct.pack(">i", 30_000))
+        client.call(DELETE_RECORDS, 0, array([string("t") + array([struct.pack(">iq", 0, 900)])]) + struct.pack(">i", WAIT_SECONDS * 1000))
     assert cli.json("group", "describe", "g")[0]["partitions"][0]["lag"] == 100
     assert list(wait_until(lambda: metrics(node).get("cairn_group_lag_records"), "the metric").values()) == [100]
 

@@ -16,7 +16,7 @@ from needs import need_clients, need_jars
 from partition_state import in_sync
 from python_clients import need_python_clients, run_python_clients
 from tool_steps import NUMBER
-from waiting import TimedOut, eventually, wait_until
+from waiting import WAIT_SECONDS, TimedOut, eventually, wait_until
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(45)]
 
@@ -69,7 +69,7 @@ def python_works(bootstrap, tag):
 
 
 def go_works(bootstrap, tag):
-    print(run(GO_CLIENT, bootstrap, seconds=300))
+    print(run(GO_CLIENT, bootstrap, seconds=2 * WAIT_SECONDS))
 
 
 def tools_work(tool, bootstrap, tag):
@@ -82,8 +82,9 @@ def tools_work(tool, bootstrap, tag):
     eventually(expect_new_retention)  # the broker that responds may not have applied the change yet
     keys = ("--reader-property", "parse.key=true", "--reader-property", "key.separator=:")
     tool("console-producer", *to, "--topic", topic, *keys, "--command-property", "acks=all", stdin=LINES)
-    read = tool("console-consumer", *to, "--topic", topic, "--from-beginning", "--max-messages", 500, "--timeout-ms", 60000,
-                "--group", group, "--formatter-property", "print.key=true", "--formatter-property", "key.separator=:")
+    read = tool("console-consumer", *to, "--topic", topic, "--from-beginning", "--max-messages", 500, "--group", group,
+                "--timeout-ms", WAIT_SECONDS * 1000, "--formatter-property", "print.key=true",
+                "--formatter-property", "key.separator=:")
     assert sorted(read.splitlines()) == sorted(LINES.splitlines()), f"{len(read.splitlines())} lines"
     offsets = [int(line.rsplit(":", 1)[1]) for line in tool("get-offsets", *to, "--topic", topic).splitlines()]
     assert sum(offsets) == 500, offsets
@@ -100,7 +101,7 @@ def measures_work(tool, bootstrap, tag):
     told = tool("producer-perf-test", *to, "--topic", topic, "--num-records", 20000, "--record-size", 200,
                 "--throughput", 4000, "--command-property", "acks=all")
     assert re.search(r"(?m)^20000 records sent", told), told
-    told = tool("consumer-perf-test", *to, "--topic", topic, "--num-records", 20000, "--timeout", 60000)
+    told = tool("consumer-perf-test", *to, "--topic", topic, "--num-records", 20000, "--timeout", WAIT_SECONDS * 1000)
     read = int(re.search(rf"(?m)^\S+ \S+, \S+ \S+, {NUMBER}, {NUMBER}, (\d+),", told)[1])
     assert read >= 20000, told
     told = tool("e2e-latency", *to, "--topic", topic, "--num-records", 300, "--producer-acks", "all", "--record-size", 100)

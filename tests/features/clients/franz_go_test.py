@@ -10,6 +10,7 @@ import pytest
 
 from cairn_process import CACHE, GO_CLIENT, run
 from needs import need_clients
+from waiting import WAIT_SECONDS
 
 LEFT_OUT = ["TestScram"]
 SOURCE = CACHE / "franz-go/pkg/kgo"
@@ -56,8 +57,9 @@ def test_the_kgo_tests_pass(cluster, replicas):
     environment = {"KGO_SEEDS": cluster.bootstrap, "KGO_TEST_RF": str(replicas),
                    "KGO_TEST_RECORDS": os.environ.get("CAIRN_KGO_RECORDS", "50000" if replicas == 1 else "10000"),
                    "KGO_LOG_LEVEL": "none", "PATH": "/usr/bin:/bin", "HOME": "/tmp"}
-    done = subprocess.run([CACHE / "kgo.test", "-test.v", "-test.timeout=9m", f"-test.run=^({'|'.join(sorted(need))})$",
-                           f"-test.skip={'|'.join(LEFT_OUT)}"], cwd=SOURCE, env=environment, text=True, capture_output=True, timeout=580)
+    done = subprocess.run([CACHE / "kgo.test", "-test.v", f"-test.timeout={6 * WAIT_SECONDS}s", f"-test.run=^({'|'.join(sorted(need))})$",
+                           f"-test.skip={'|'.join(LEFT_OUT)}"], cwd=SOURCE, env=environment, text=True, capture_output=True,
+                          timeout=7 * WAIT_SECONDS)
     results = re.findall(r"^--- (PASS|FAIL|SKIP): (\S+) \(([\d.]+)s\)", done.stdout, re.M)
     for word in ("PASS", "FAIL", "SKIP"):
         named = sorted(f"{name} ({seconds} s)" for result, name, seconds in results if result == word)

@@ -4,6 +4,7 @@ import pytest
 
 from kafka_process import BEFORE, tool
 from needs import need_jars
+from waiting import WAIT_SECONDS
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(15)]
 
@@ -23,7 +24,8 @@ def test_the_previous_releases_tools_work(node):
     call("console-producer", "--topic", "older", "--compression-codec", "zstd",
          *(word for key in KEYS for word in ("--reader-property", key)), stdin=LINES)
     read = call("console-consumer", "--topic", "older", "--from-beginning", "--max-messages", 300, "--group", "readers",
-                "--timeout-ms", 60000, "--formatter-property", "print.key=true", "--formatter-property", "key.separator=:")
+                "--timeout-ms", WAIT_SECONDS * 1000, "--formatter-property", "print.key=true",
+                "--formatter-property", "key.separator=:")
     assert sorted(read.splitlines()) == sorted(LINES.splitlines()), f"{len(read.splitlines())} lines"
     described = call("consumer-groups", "--describe", "--group", "readers")
     rows = [line.split() for line in described.splitlines() if line.startswith("readers")]

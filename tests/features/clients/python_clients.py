@@ -7,7 +7,7 @@ import sys
 
 from cairn_process import ROOT
 from needs import lacks_client, skip
-from waiting import TimedOut
+from waiting import WAIT_SECONDS, TimedOut
 
 PROGRAM = ROOT / "tests/clients/python/clients.py"
 
@@ -18,7 +18,7 @@ def need_python_clients():
 
 
 def run_python_clients(bootstrap):
-    done = subprocess.run([sys.executable, PROGRAM, bootstrap], capture_output=True, text=True, timeout=300)
+    done = subprocess.run([sys.executable, PROGRAM, bootstrap], capture_output=True, text=True, timeout=3 * WAIT_SECONDS)
     print(done.stdout, done.stderr)
     if done.returncode == os.EX_TEMPFAIL:
         raise TimedOut(done.stderr.splitlines()[-1])

@@ -86,7 +86,7 @@ def test_every_route_requires_a_login(node):
 def test_every_route_checks_its_declared_permission_CVE_2024_51988(node):
     alice = browser_of(node, "alice")
     create(node, "private-open", record_batch([SECRET]))
-    Producer(node.bootstrap).leave_open("private-writer", "private-open")
+    Producer(node.bootstrap).leave_open("private-writer", "private-open", timeout_ms=900_000)
     await_items(node.admin, "/transactions")
     for (method, path), operation in OPERATIONS.items():
         if path in WITHOUT_LOGIN:

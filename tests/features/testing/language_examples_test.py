@@ -7,6 +7,7 @@ import pytest
 from cairn_process import CACHE, CAIRN, ROOT, run
 from kafka_process import java
 from needs import need_clients, need_jars
+from waiting import WAIT_SECONDS
 
 EXAMPLES = ROOT / "examples/testing"
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(15)]
@@ -19,7 +20,7 @@ def cairn_in_path(monkeypatch):
 
 def test_go():
     need_clients("go", CACHE / "go-client-5")  # building that client has downloaded franz-go
-    assert run("go", "test", "-count=1", "-vet=off", cwd=EXAMPLES / "go", seconds=300).splitlines()[-2] == "PASS"
+    assert run("go", "test", "-count=1", "-vet=off", cwd=EXAMPLES / "go", seconds=2 * WAIT_SECONDS).splitlines()[-2] == "PASS"
 
 
 def test_java():

@@ -9,6 +9,7 @@ import sys
 import pytest
 
 from cairn_process import CAIRN, CAIRND, ROOT, run
+from waiting import WAIT_SECONDS
 
 pytestmark = pytest.mark.seconds(20)
 
@@ -32,7 +33,7 @@ def test_the_installed_fixture_runs_the_example_and_shows_logs_of_a_failed_test(
     environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}
     environment["PYTHONPATH"] = str(folder / "site")
     done = subprocess.run([sys.executable, "-m", "pytest", "--basetemp", folder / "temporary"], cwd=folder / "project",
-                          env=environment, capture_output=True, text=True, timeout=200)
+                          env=environment, capture_output=True, text=True, timeout=2 * WAIT_SECONDS)
     assert "1 failed, 1 passed" in done.stdout and "FAILED failing_test.py" in done.stdout, done.stdout + done.stderr
     assert "Cairn node 1 of" in done.stdout and "Kafka Server started" in done.stdout
     assert not list((folder / "temporary").iterdir())
