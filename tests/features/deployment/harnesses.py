@@ -13,8 +13,9 @@ import pathlib
 import statistics
 import sys
 
-from cairn_process import CACHE, PYTHON, run
+from cairn_process import CACHE, PYTHON, ROOT, run
 from container_image import built_image
+from waiting import WAIT_SECONDS
 
 SOURCES = pathlib.Path(__file__).resolve().parent / "testcontainers"
 FETCHED = {"java": CACHE / "testcontainers-1", "go": CACHE / "testcontainers-go", "node": CACHE / "testcontainers-node/node_modules",
@@ -27,8 +28,8 @@ ROUNDS = 5
 def command_of(language):
     if language == "java":
         version = run("docker", "version", "--format", "{{.Server.APIVersion}}").strip()
-        return ["java", f"-Dapi.version={version}", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", f"{FETCHED['java']}/*",
-                SOURCES / "Modules.java"]
+        return ["java", f"-Dapi.version={version}", f"-Dwait.seconds={WAIT_SECONDS}", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+                "-cp", f"{FETCHED['java']}/*", SOURCES / "Modules.java"]
     return {"go": [FETCHED["go"]], "node": ["node", SOURCES / "module.cjs"], "python": [PYTHON, SOURCES / "module.py"]}[language]
 
 
@@ -36,8 +37,9 @@ def run_cases(language, image, cases):
     """Returns the seconds of each case. Fails unless every case reached its goal."""
     # There may be no registry, so disable the helper containers that clean up and that find the engine's address.
     environment = {"TESTCONTAINERS_HOST_OVERRIDE": "127.0.0.1", **os.environ, "TESTCONTAINERS_RYUK_DISABLED": "true",
-                   "TESTCONTAINERS_CHECKS_DISABLE": "true", "NODE_PATH": str(FETCHED["node"]), "PYTHONPATH": str(FETCHED["python"])}
-    lines = [line.split() for line in run(*command_of(language), image, *cases, env=environment, seconds=600).splitlines()]
+                   "TESTCONTAINERS_CHECKS_DISABLE": "true", "NODE_PATH": str(FETCHED["node"]),
+                   "PYTHONPATH": f"{FETCHED['python']}:{ROOT}/tests/support"}
+    lines = [line.split() for line in run(*command_of(language), image, *cases, env=environment, seconds=4 * WAIT_SECONDS).splitlines()]
     assert [line[0] for line in lines] == list(cases), lines
     return [float(line[1]) for line in lines]
 

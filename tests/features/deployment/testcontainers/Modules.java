@@ -56,7 +56,7 @@ class Modules {
         var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       producer.send(new ProducerRecord<>("greetings", "key", "hello")).get();
       consumer.subscribe(List.of("greetings"));
-      for (long until = System.nanoTime() + 30_000_000_000L; System.nanoTime() < until;) {
+      for (long until = System.nanoTime() + Long.getLong("wait.seconds", 180) * 1_000_000_000L; System.nanoTime() < until;) {
         for (var record : consumer.poll(Duration.ofMillis(100))) {
           if (record.value().equals("hello")) return System.nanoTime();
         }

@@ -24,7 +24,7 @@ def pass_record(bootstrap):
     assert producer.flush(WAIT_SECONDS) == 0
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "test", "auto.offset.reset": "earliest"})
     consumer.subscribe(["greetings"])
-    message = consumer.poll(30)
+    message = consumer.poll(WAIT_SECONDS)
     read = time.monotonic()
     assert message is not None and message.value() == b"hello", message and message.error()
     consumer.close()
