@@ -10,12 +10,13 @@ import tempfile
 
 from cairn_process import CAIRN, CAIRND, ROOT, run
 from needs import skip
+from waiting import WAIT_SECONDS
 
 # LeakSanitizer needs ptrace, which containers do not allow.
 NO_LEAKS = {"ASAN_OPTIONS": "detect_leaks=0"}
 
 
-def succeeds(*command, seconds=20):
+def succeeds(*command, seconds=WAIT_SECONDS):
     try:
         return subprocess.run(command, capture_output=True, timeout=seconds).returncode == 0
     except (OSError, subprocess.TimeoutExpired):
@@ -38,7 +39,7 @@ def need_engine():
     if not succeeds("docker", "version"):
         skip_for_docker("no Docker engine")
     for base in bases():
-        if not succeeds("docker", "image", "inspect", base) and not succeeds("docker", "pull", base, seconds=120):
+        if not succeeds("docker", "image", "inspect", base) and not succeeds("docker", "pull", base):
             skip_for_docker("no base image")
 
 
@@ -61,7 +62,7 @@ def built_image(name, source=ROOT, programs=CAIRND.parent):
         shutil.copytree(source / "docker", context / "docker")
         for program in (CAIRND, CAIRN):
             run("strip", "-o", context / program.name, programs / program.name)
-        run("docker", "build", "--network", "host", "--tag", name, context, seconds=600)
+        run("docker", "build", "--network", "host", "--tag", name, context, seconds=4 * WAIT_SECONDS)
     try:
         yield name
     finally:

@@ -147,7 +147,7 @@ class MixedCluster(Cluster):
             next_id = self.check(*words[:2] if words[:1] == ("--to",) else (), file=self.brokers[0].properties())[1].get("next")
             file = next_id and self.nodes[next_id - 1].properties()
         command = self.command("migrate", "check", "--json", "--config", file or self.brokers[0].properties(), *words)
-        done = subprocess.run(command, capture_output=True, timeout=300, check=False)
+        done = subprocess.run(command, capture_output=True, timeout=2 * WAIT_SECONDS, check=False)
         return done.returncode, json.loads(done.stdout or "null") or {"error": done.stderr}
 
     def status(self):
@@ -155,7 +155,7 @@ class MixedCluster(Cluster):
         command = self.command("migrate", "status", "--json", "--config", self.brokers[0].properties())
 
         def report():
-            done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
+            done = subprocess.run(command, capture_output=True, text=True, timeout=2 * WAIT_SECONDS, check=False)
             if done.returncode == 0:
                 return json.loads(done.stdout)
             print(f"cairn migrate status exited with {done.returncode}: {done.stderr}")
@@ -173,7 +173,7 @@ class MixedCluster(Cluster):
             seen = [(node["implementation"], node["roles"]) for node in report.get("nodes", [])]
             return code in (SAFE, COMPLETE) and seen == [(node.kind, node.roles) for node in self.nodes] or time.sleep(1)
         try:
-            wait_until(is_healthy, "a healthy cluster")
+            wait_until(is_healthy, "a healthy cluster", 2 * WAIT_SECONDS)
         except TimedOut as failure:
             raise TimedOut(f"{failure}: {last}") from None
 

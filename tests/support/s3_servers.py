@@ -9,9 +9,10 @@ from s3_mock import BUCKET, KEY_ID, SECRET
 
 from cairn_process import CACHE, free_port, run
 from needs import skip
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 PROGRAMS = CACHE / "s3-servers/bin"
+CURL = ("curl", "-sf", "-m", str(WAIT_SECONDS), "--noproxy", "*")
 ENVIRONMENT = {"AWS_ACCESS_KEY_ID": KEY_ID, "AWS_SECRET_ACCESS_KEY": SECRET, "AWS_EC2_METADATA_DISABLED": "true",
                "MINIO_ROOT_USER": KEY_ID, "MINIO_ROOT_PASSWORD": SECRET, "MINIO_UPDATE": "off", "MINIO_CALLHOME_ENABLE": "off",
                "MINIO_BROWSER": "off", "PATH": "/usr/bin:/bin"}
@@ -38,7 +39,7 @@ def bucket_on(server, scheme, folder):
 
     def call(method):
         trust = ["--cacert", folder / "certs/ca.crt"] if scheme == "https" else []
-        return subprocess.run(["curl", "-sf", "-m", "20", "--noproxy", "*", *trust, "--aws-sigv4", "aws:amz:us-east-1:s3", "-u",
+        return subprocess.run([*CURL, *trust, "--aws-sigv4", "aws:amz:us-east-1:s3", "-u",
                                f"{KEY_ID}:{SECRET}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-X", method, f"{endpoint}/{BUCKET}"],
                               capture_output=True, text=True, check=False)
     with (folder / "server.log").open("w") as log, subprocess.Popen(
@@ -53,7 +54,7 @@ def bucket_on(server, scheme, folder):
 def session_with(policy, endpoint):
     """The variables of temporary credentials that MinIO limits to a policy."""
     response = ElementTree.fromstring(run(
-        "curl", "-sf", "-m", "20", "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:sts", "-u", f"{KEY_ID}:{SECRET}",
+        *CURL, "--aws-sigv4", "aws:amz:us-east-1:sts", "-u", f"{KEY_ID}:{SECRET}",
         "-d", "Action=AssumeRole&Version=2011-06-15", "--data-urlencode", f"Policy={json.dumps(policy)}", f"{endpoint}/"))
     names = {"AWS_ACCESS_KEY_ID": "AccessKeyId", "AWS_SECRET_ACCESS_KEY": "SecretAccessKey", "AWS_SESSION_TOKEN": "SessionToken"}
     return {variable: response.findtext(f".//{{*}}{element}") for variable, element in names.items()}

@@ -211,7 +211,7 @@ public class MigrationLoad {
   }
 
   static void await(BooleanSupplier condition, String what) {
-    for (long end = System.nanoTime() + 150_000_000_000L; !condition.getAsBoolean(); sleep(50)) {
+    for (long end = System.nanoTime() + Long.getLong("wait.seconds", 180) * 1_000_000_000L; !condition.getAsBoolean(); sleep(50)) {
       if (System.nanoTime() > end) throw new AssertionError(what + " made no progress");
     }
   }

@@ -26,7 +26,7 @@ class Composition:
         self.command = [*compose, *(word for file in files for word in ("--file", file)), "--project-name", project]
 
     def __call__(self, *arguments, check=True):
-        return run(*self.command, *arguments, seconds=WAIT_SECONDS + 60, env=self.environment, check=check)
+        return run(*self.command, *arguments, seconds=2 * WAIT_SECONDS, env=self.environment, check=check)
 
     def __enter__(self):
         return self

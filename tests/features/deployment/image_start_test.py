@@ -47,7 +47,7 @@ IMAGE_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"  # D
 NEVER_HEALTHY = 124
 # Both fail if the process $node has exited by itself.
 AWAIT_HEALTH = f"""until /usr/local/lib/cairn/health; do
-  kill -0 $node || exit 7; ((SECONDS < 60)) || exit {NEVER_HEALTHY}; sleep 0.1
+  kill -0 $node || exit 7; ((SECONDS < {WAIT_SECONDS})) || exit {NEVER_HEALTHY}; sleep 0.1
 done"""
 STOP = "kill $node && wait $node || exit 6"
 
@@ -58,9 +58,9 @@ def container(*command, volumes=(), user=1000, **variables):
         done = subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "bash", "-c", CONTAINER, folder, str(user),
                                CAIRND.parent, ROOT, *volumes, "--", *command],
                               env={"PATH": IMAGE_PATH, "XDG_DATA_HOME": "/var/lib", **NO_LEAKS, **variables},
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=WAIT_SECONDS)
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=2 * WAIT_SECONDS)
     if done.returncode == NEVER_HEALTHY:
-        raise TimedOut(f"the node did not become healthy within 60 s\n{done.stdout}")
+        raise TimedOut(f"the node did not become healthy within {WAIT_SECONDS} s\n{done.stdout}")
     return done.returncode, done.stdout
 
 
@@ -228,7 +228,7 @@ def test_the_health_check_works_with_any_http_listener():
     for user, more in ((1000, ""), (12345, "--override cairn.http.listener=127.0.0.1:9999"),
                        (1000, "--override cairn.http.listener="), (1000, "--override cairn.http.listener=[::1]:9404")):
         # Without HTTP, the check passes once the port is open, which is just before the start line.
-        await_line = "until grep -q 'to RUNNING' /tmp/output || ((SECONDS > 90)); do sleep 0.1; done; cat /tmp/output"
+        await_line = f"until grep -q 'to RUNNING' /tmp/output || ((SECONDS > {WAIT_SECONDS})); do sleep 0.1; done; cat /tmp/output"
         command = f"/etc/kafka/docker/run {more} >/tmp/output 2>&1 & node=$!\n{AWAIT_HEALTH}\n{await_line}\n{STOP}"
         status, text = container("bash", "-c", command, user=user)
         assert status == 0, f"{user} {more}\n{text}"

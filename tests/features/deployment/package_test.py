@@ -10,6 +10,7 @@ from packaged import cluster_produces_and_consumes, documents_are_complete
 from cairn_process import ROOT, free_port, run
 from debian_root import RELEASES, debian
 from needs import skip
+from waiting import WAIT_SECONDS
 
 PACKAGES = ROOT / "build/packages"
 CONTAINED = {"Boost", "fmt", "ISA-L"}
@@ -53,7 +54,7 @@ def with_service(root, port, commands):
     return root.shell(f"""
         setpriv --reuid {unit["User"]} --regid {unit["Group"]} --clear-groups env {unit["Environment"]} {unit["ExecStart"]} &
         export CAIRN_BOOTSTRAP=127.0.0.1:{port}
-        cairn cluster health --wait 30
+        cairn cluster health --wait {WAIT_SECONDS}
         {commands}
         kill $!
         wait $!""")

@@ -3,6 +3,7 @@
 import re
 
 from markdown_links import broken_links
+from waiting import WAIT_SECONDS
 
 
 def cluster_produces_and_consumes(root, programs):
@@ -12,7 +13,7 @@ def cluster_produces_and_consumes(root, programs):
         cairn topic create orders --partitions 3 --replicas 3
         seq 1000 | cairn produce orders -z snappy
         cairn consume 'ord.*' --regex --group billing --exit | sort -n | cmp - <(seq 1000)
-        cairn cluster health --wait 30
+        cairn cluster health --wait {WAIT_SECONDS}
         cairn local stop --directory /tmp/cluster
         cairnd --version""")
     assert output.count("stopped node") == 3, output

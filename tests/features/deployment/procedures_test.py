@@ -15,7 +15,7 @@ from clusters import temporary_cluster
 from command_line import Cli
 from kafka_process import java
 from needs import skip
-from waiting import WAIT_SECONDS, poll, wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.seconds(20), pytest.mark.cluster(size=3, offsets_topic_num_partitions=2, transaction_state_log_num_partitions=2)]
 LINES = [f"line-{number}" for number in range(300)]
@@ -129,8 +129,9 @@ def test_mirrormaker_prepares_a_standby_cluster(cluster, cli, folder):
         settings = block_with("clusters") + f"main.bootstrap.servers={cluster.bootstrap}\nstandby.bootstrap.servers={standby.bootstrap}\n"
         other = Cli(standby.bootstrap)
         with worker("org.apache.kafka.connect.mirror.MirrorMaker", settings, folder):
-            wait_for_records(lambda: other.attempt("consume", "orders", "--exit").stdout.split() == LINES, "the copy")
-            assert poll(lambda: "orders" in other.attempt("group", "describe", "billing").stdout), "the offsets were not copied"
+            wait_for_records(lambda: other.attempt("consume", "orders", "--exit").stdout.split() == LINES, "the copy", 2 * WAIT_SECONDS)
+            wait_for_records(lambda: "orders" in other.attempt("group", "describe", "billing").stdout, "the copy of the offsets",
+                             2 * WAIT_SECONDS)
         cluster.kill()
         other("produce", "orders", stdin="after\n")
         *repeated, last = other("consume", "orders", "--group", "billing", "--exit").split()

@@ -121,7 +121,7 @@ def machine(request, image, network):
         yield booted
         print(booted.shell("journalctl --lines 60 --unit 'cairn*'"))  # pytest shows it if the test has failed
     finally:
-        succeeds("docker", "rm", "--force", container, seconds=60)
+        succeeds("docker", "rm", "--force", container)
 
 
 @pytest.mark.parametrize("place", ["default", "disks", "bucket"])

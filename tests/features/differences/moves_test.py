@@ -7,7 +7,7 @@ import pytest
 
 from both_servers import SERVERS, NumberProducer, assert_stored, assigned_consumer, cluster_of, create, read_until, wait_for_isr
 from command_line import Cli
-from waiting import WAIT_SECONDS, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import Client
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(600)]
@@ -50,7 +50,7 @@ def test_a_log_is_compacted_while_a_replica_is_down(server):
         def stored():
             with assigned_consumer(cluster, "t") as consumer:
                 return read_until(consumer, [39])
-        wait_until(lambda: len(stored()) < 10, "compaction")
+        wait_for_records(lambda: len(stored()) < 10, "compaction")
 
 
 @SERVERS

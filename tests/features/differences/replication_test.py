@@ -14,7 +14,7 @@ from cairn_process import start_all
 from command_line import Cli
 from kafka_process import Kafka
 from resizing import new_node
-from waiting import WAIT_SECONDS, wait_until
+from waiting import WAIT_SECONDS, wait_for_records
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(600)]
 
@@ -35,7 +35,7 @@ def test_an_unflushed_topic_is_compacted_and_stays_readable_without_compaction(s
             producer.produce("t", b"%d" % number, key=b"same" if number % 10 else b"%d" % number)
             producer.flush(WAIT_SECONDS)
             time.sleep(0.05)
-        wait_until(lambda: len(read_all(cluster, "t", 39)) < 20, "compaction")
+        wait_for_records(lambda: len(read_all(cluster, "t", 39)) < 20, "compaction")
         cli("config", "set", "topic", "t", "cleanup.policy=delete")
         cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", "1,2,3", "--wait")
         assert {0, 10, 20, 30} <= set(read_all(cluster, "t", 39))
@@ -67,7 +67,7 @@ def test_partitions_return_when_two_of_three_brokers_do(server):
         wait_for_isr(cluster, "t", {1, 2})
         producer.send(20).flush()
         cluster.kill()
-        start_all(cluster.nodes[:2])
+        start_all(cluster.nodes[:2], 2 * WAIT_SECONDS)
         assert_stored(cluster, "t", producer.send(20).flush())
 
 

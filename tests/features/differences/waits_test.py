@@ -105,7 +105,7 @@ def test_committed_offsets_are_read_while_their_topic_has_too_few_replicas(serve
         with assigned_consumer(cluster, "t", isolation_level="read_uncommitted") as consumer:
             wait_for_records(lambda: committed_offset(consumer) in (4, 6), "the committed offset")
         with assigned_consumer(cluster, "t", offset=OFFSET_STORED, isolation_level="read_uncommitted") as consumer:
-            assert read_until(consumer, [9], 40) in (numbers[4:], numbers[6:])
+            assert read_until(consumer, [9]) in (numbers[4:], numbers[6:])
 
 
 @SERVERS

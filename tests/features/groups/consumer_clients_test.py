@@ -92,7 +92,7 @@ def test_a_group_of_four_clients_is_converted_and_survives_failovers(cluster, cl
         assert after["epoch"] == before["epoch"], "a failover must not cause a rebalance"
         coordinators.add(after["coordinator"])
         node.start()
-        cli("cluster", "health", "--wait", "60")
+        cli("cluster", "health", "--wait", WAIT_SECONDS)
     assert len(coordinators) > 1, coordinators
     state = tool("consumer-groups", "--bootstrap-server", cluster.bootstrap, "--describe", "--group", GROUP, "--state", "--verbose")
     assert state.split()[-5:] == ["uniform", "Stable", str(after["epoch"]), str(after["epoch"]), "4"], state

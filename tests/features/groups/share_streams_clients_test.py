@@ -92,7 +92,7 @@ def test_share_consumers_and_kafka_streams_survive_the_kill_of_each_node(cluster
         work.produce()
         work.expect_all()
         node.start()
-        cli("cluster", "health", "--wait", "60")
+        cli("cluster", "health", "--wait", WAIT_SECONDS)
     before = {name: work.printed(name) for name in WORKERS}
     wait_for_records(lambda: work.produce() or all(work.printed(name) > before[name] for name in WORKERS), "jobs for every member")
     work.produce()

@@ -5,6 +5,7 @@ from backup_steps import KEYS, await_backup, bucket_url, check_orders, store_ima
 
 from kubernetes_cluster import Release, await_state, image_name
 from protection import tls_secret
+from waiting import WAIT_SECONDS
 
 pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.seconds(900)]
 URL = bucket_url("store")
@@ -19,7 +20,7 @@ def start_store(namespace, base):
     namespace.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "store", "labels": {"app": "store"}}, "spec": {
         "containers": [container], "securityContext": {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}}}})
     namespace("expose", "pod", "store", "--port", 9000)
-    namespace("wait", "--for", "condition=Ready", "pod/store", "--timeout", "300s")
+    namespace("wait", "--for", "condition=Ready", "pod/store", "--timeout", f"{2 * WAIT_SECONDS}s")
 
 
 def test_a_lost_release_is_restored(namespace, image, folder):

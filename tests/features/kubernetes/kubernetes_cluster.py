@@ -14,7 +14,7 @@ from waiting import WAIT_SECONDS, wait_until
 
 CHART = ROOT / "packaging/helm/cairn"
 KUBE = pathlib.Path(__file__).with_name("kube")
-SECONDS = 600
+SECONDS = 4 * WAIT_SECONDS
 
 
 def image_name(name):

@@ -8,6 +8,7 @@ import pytest
 from kubernetes_cluster import Nodes, Release, await_state
 from pod_clients import PARTITIONS, PROGRAMS, Load, start_client_pod
 from protection import tls_secret
+from waiting import WAIT_SECONDS
 
 pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.seconds(600)]
 QUICK = {"restartDelaySeconds": 2}
@@ -52,7 +53,7 @@ def test_kubectl_apply_installs_provisions_and_scales(namespace, image):
     release = Release(namespace, image, replicas=5, topics=[{"name": "declared", "partitions": 2}], **QUICK).apply()
     release.await_ready()
     release.apply(topics=[{"name": "declared", "partitions": 4, "replicas": 2}])
-    namespace("wait", "--for", "condition=Complete", "jobs", "--all", "--timeout", "300s")
+    namespace("wait", "--for", "condition=Complete", "jobs", "--all", "--timeout", f"{2 * WAIT_SECONDS}s")
     assert [(topic["partitions"], topic["replicas"]) for topic in release.json("topic", "list")] == [(4, 2)]
     fill(release, "single", "--replicas", 1)
     release.apply(replicas=3).await_ready()

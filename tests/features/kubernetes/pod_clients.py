@@ -11,7 +11,7 @@ import time
 from cairn_process import ROOT, run
 from kafka_process import JARS
 from steady_clients import JAVA, LIBRDKAFKA, SteadyProducer
-from waiting import TimedOut, wait_for_records
+from waiting import WAIT_SECONDS, TimedOut, wait_for_records
 
 PARTITIONS = 6
 DOCKERFILE = """FROM {}
@@ -41,7 +41,7 @@ def start_client_pod(namespace, image):
     namespace.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "clients"}, "spec": {
         "containers": [container], "terminationGracePeriodSeconds": 0,
         "securityContext": {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}}}})
-    namespace("wait", "--for", "condition=Ready", "pod/clients", "--timeout", "300s")
+    namespace("wait", "--for", "condition=Ready", "pod/clients", "--timeout", f"{2 * WAIT_SECONDS}s")
 
 
 class Load(contextlib.ExitStack):
@@ -61,7 +61,7 @@ class Load(contextlib.ExitStack):
         for producer in self.producers:
             since = max((record.ended for record in list(producer.records)), default=0)
             wait_for_records(lambda producer=producer, since=since: producer.has_written(since, 40) or time.sleep(0.5),
-                             f"an acknowledgement for {producer.library}", 300)
+                             f"an acknowledgement for {producer.library}", 2 * WAIT_SECONDS)
 
     @contextlib.contextmanager
     def during(self, what, longest_wait=None):

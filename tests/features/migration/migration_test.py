@@ -40,12 +40,13 @@ class Migration:
     def __init__(self, cluster, partitions, stack):
         self.cluster, self.began = cluster, time.monotonic()
         for topic in ("input", "output", "counts", "wide"):
-            cluster.cairn("topic", "create", topic, "--partitions", partitions if topic == "wide" else 3, "--timeout", 100)
+            cluster.cairn("topic", "create", topic, "--partitions", partitions if topic == "wide" else 3, "--timeout", WAIT_SECONDS)
         is_old = cluster.version.startswith("3.")
         if not is_old:
-            cluster.cairn("group", "reset", "share", "--share", "--topic", "input", "--to", "beginning", "--timeout", 100)
+            cluster.cairn("group", "reset", "share", "--share", "--topic", "input", "--to", "beginning", "--timeout", WAIT_SECONDS)
         log = stack.enter_context(open(cluster.directory / "clients.log", "wb"))
         command = java(LOAD, cluster.client_file, cluster.directory / "state", "classic" if is_old else "all", heap="512m")
+        command.insert(1, f"-Dwait.seconds={WAIT_SECONDS}")
         self.load = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
         stack.callback(lambda: (self.load.kill(), self.load.wait()))
 

@@ -17,7 +17,7 @@ from needs import need_jars
 from node_metrics import metric, metrics
 from protection import running
 from share_streams_wire import decode, encode
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import BROKER_HEARTBEAT, BROKER_REGISTRATION, CREATE_TOPICS, Client, array, record_batch, string
 
 DUPLICATE_BROKER_REGISTRATION = 101
@@ -89,7 +89,7 @@ def create_pair(node, configs):
     replicas = array([struct.pack(">i", 0) + array([struct.pack(">i", 2), struct.pack(">i", 3)])])
     pairs = array([string(key) + string(value) for key, value in {"min.insync.replicas": "2", **configs}.items()])
     topic = string("pair") + struct.pack(">ih", -1, -1) + replicas + pairs
-    response = Client(node.bootstrap).call(CREATE_TOPICS, 2, array([topic]) + struct.pack(">ib", 60_000, 0))
+    response = Client(node.bootstrap).call(CREATE_TOPICS, 2, array([topic]) + struct.pack(">ib", WAIT_SECONDS * 1000, 0))
     response.take(8), response.string()
     assert response.number("h") == 0, response.string()
 
@@ -167,7 +167,7 @@ def test_cairn_on_a_slow_volume_follows_and_leads_kafka(node, folder):
         kafka.start()
         disk.set(sync_delay_us=20_000)
         for topic, leader, replicas in (("led", node, "1,2"), ("followed", kafka, "2,1")):
-            Cli(node.bootstrap)("--timeout", 60, "topic", "create", topic, "--assign", replicas, "--config", "min.insync.replicas=2")
+            Cli(node.bootstrap, "--timeout", WAIT_SECONDS)("topic", "create", topic, "--assign", replicas, "-c", "min.insync.replicas=2")
             client = Client(leader.bootstrap)
             wait_until(lambda: client.latest_offset(topic) == 0, "the first election")
             for offset, value in enumerate(VALUES[:150]):

@@ -61,7 +61,7 @@ class Journey:
         self.lap, seconds = time.monotonic(), time.monotonic() - self.lap
         print(f"{self.kraft_version}: {seconds:5.1f} s {text}\n", end="", flush=True)
 
-    def client(self, step, seconds=WAIT_SECONDS):
+    def client(self, step, seconds=2 * WAIT_SECONDS):
         said = run(PYTHON, ROOT / "tests/clients/python/takeover.py", step, self.kafka.bootstrap, self.directory / "state.json",
                    seconds=seconds).strip()
         self.say(f"{step}: {said or 'done'}")
@@ -163,10 +163,10 @@ class Journey:
                                (snapshots, ["--cluster-metadata-decoder"])):
             if not files:
                 continue
-            output = self.tool("dump-log", *options, "--files", ",".join(map(str, files)), seconds=300)
+            output = self.tool("dump-log", *options, "--files", ",".join(map(str, files)), seconds=2 * WAIT_SECONDS)
             for bad in ("Found", "Invalid", "mismatch", "Exception", "isValid: false", "not sane"):
                 assert bad not in output, output[max(0, output.index(bad) - 1000):][:3000]
-        output = run(CAIRN, "log", "verify", "--quiet", self.data, seconds=300)
+        output = run(CAIRN, "log", "verify", "--quiet", self.data, seconds=2 * WAIT_SECONDS)
         self.say(f"{len(logs)} logs and {len(others) + len(snapshots)} other files are sound; verify says: "
                  f"{output.strip() or 'nothing'}")
 

@@ -6,7 +6,7 @@ import json
 import pytest
 
 from cairn_process import PYTHON, ROOT, run
-from waiting import TimedOut
+from waiting import WAIT_SECONDS, TimedOut
 from wire import Client, record_batch
 
 RATE = 100_000
@@ -20,7 +20,7 @@ def run_throttled(cli, role, quota, seconds):
     """Checks what both roles have in common, and returns what each client observed."""
     cli("quota", "set", "--client-id", "limited", f"{quota}={RATE}")
     program = ROOT / "tests/clients/python/throttled.py"
-    clients = json.loads(run(PYTHON, program, role, cli.bootstrap, "t", "limited", seconds, seconds=seconds + 120))
+    clients = json.loads(run(PYTHON, program, role, cli.bootstrap, "t", "limited", seconds, seconds=seconds + WAIT_SECONDS))
     total = sum(client["bytes"] for client in clients)
     longest = max(max(client["throttles"], default=0) for client in clients)
     print(f"{role}: {total / seconds:.0f} bytes/s, longest throttle time {longest:.1f} s, bytes {[one['bytes'] for one in clients]}")

@@ -10,6 +10,7 @@ from cairn_process import CACHE, PYTHON, ROOT, run
 from kafka_process import Toolbox
 from needs import lacks_client, need_clients, need_jars, skip
 from protection import ADMIN, PASSWORD, add_all_kinds, cairn_as, client_settings, secure_cluster, write_properties
+from waiting import WAIT_SECONDS
 
 MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")
 STORE_PASSWORD = "store-secret"
@@ -79,7 +80,7 @@ def test_the_tests_of_franz_go_pass_with_scram_and_over_tls(node):
             environment = {"KGO_SEEDS": node.addresses["SSL"], "KGO_TEST_TLS": f"ca:{node.trust['ssl.truststore.location']}",
                            "KGO_TEST_SCRAM_SEEDS": node.addresses["SASL_PLAINTEXT"], "KGO_TEST_SCRAM": f"{ADMIN}:{PASSWORD}:{bits}",
                            "KGO_TEST_RF": "1", "KGO_TEST_RECORDS": "2000", "KGO_LOG_LEVEL": "none"}
-            output = run(CACHE / "kgo.test", "-test.v", f"-test.run={chosen}", env=environment, seconds=240)
+            output = run(CACHE / "kgo.test", "-test.v", f"-test.run={chosen}", env=environment, seconds=2 * WAIT_SECONDS)
             for name in ("TestSCRAMAuth", "TestSCRAMAuthBadCredentials", *["TestTxnEtl/"] * (bits == 256)):
                 assert f"--- PASS: {name}" in output, output[-2000:]
 
