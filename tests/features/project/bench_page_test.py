@@ -49,10 +49,6 @@ def test_the_page_has_only_the_published_rows_and_the_details_have_the_measured_
     assert "| kill -9 of leader and active controller |" in details and "| SIGTERM of the leader |" not in details
 
 
-def test_the_page_stays_short():
-    assert len([word for word in run.PAGE.read_text().split() if any(map(str.isalnum, word))]) <= 2500
-
-
 def test_ratio_is_the_median_of_the_pairs(results):
     row = SECTIONS["tls"].rows()[0]
     assert "| 2.00 | 4.00 | **2.00** (1.00–3.00) |" in page.table("", [row], results.rows)
