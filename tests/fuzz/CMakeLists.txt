@@ -3,6 +3,13 @@
 # while from a fixed seed; by hand: build/dev/tests/fuzz/NAME_fuzz tests/fuzz/corpus/NAME -max_total_time=3600
 set(CAIRN_FUZZ_SECONDS 8 CACHE STRING "Seconds each fuzz target runs in the tests")
 file(GLOB targets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cpp)
+if(NOT CAIRN_FUZZERS)  # other builds only compile the sources, for scripts/lint
+  add_library(cairn_fuzzers OBJECT EXCLUDE_FROM_ALL ${targets})
+  target_include_directories(cairn_fuzzers PRIVATE ${PROJECT_SOURCE_DIR})
+  target_link_libraries(cairn_fuzzers PRIVATE cairn_backup cairn_metadata cairn_protocol_json cairn_schema cairn_tiering)
+  target_compile_options(cairn_fuzzers PRIVATE -O0)
+  return()
+endif()
 add_custom_target(cairn_fuzzers)
 foreach(source ${targets})
   get_filename_component(name ${source} NAME_WE)
