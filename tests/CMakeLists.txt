@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # One test program a module: tests/unit/MODULE/*.cpp becomes cairn_MODULE_tests.
-# A test with the label `with-clients` or `all` runs only with that option of scripts/test.
+# Labels select the level of a test (CONTRIBUTING.md): `ci` and `with-clients` the second, `staged` and `all` the third.
 find_package(GTest REQUIRED)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 include(GoogleTest)
@@ -42,30 +42,6 @@ function(cairn_test_program name)
   set_tests_properties(${name} PROPERTIES TIMEOUT ${CAIRN_UNIT_TIMEOUT} LABELS unit)
 endfunction()
 
-# The programs of the preset `dev` are a fixture, so that they compile beside the process tests, which mostly wait.
-# The lock is for .ci/run, which begins this build earlier.
-set(CAIRN_DEV_BUILD ${PROJECT_SOURCE_DIR}/build/dev)
-if(NOT CMAKE_BUILD_TYPE STREQUAL "Dev")
-  add_test(NAME sanitizer_build WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
-    COMMAND flock --no-fork ${CAIRN_DEV_BUILD}.lock nice -n 19 scripts/build dev cairn_sanitized)
-  set_tests_properties(sanitizer_build PROPERTIES LABELS "asan;with-clients" TIMEOUT 14400 COST 2000 FIXTURES_SETUP sanitizer_build)
-endif()
-
-# NAME.asan runs a command with those programs. Each keeps a core busy, so at most one for each core runs at a time.
-set(CAIRN_DEV_CTEST ${CMAKE_CTEST_COMMAND} --test-dir ${CAIRN_DEV_BUILD} --output-on-failure --no-tests=error)
-cmake_host_system_information(RESULT CAIRN_CORES QUERY NUMBER_OF_LOGICAL_CORES)
-function(cairn_sanitized_test name)
-  if(NOT CMAKE_BUILD_TYPE STREQUAL "Dev")
-    set_property(GLOBAL APPEND PROPERTY CAIRN_SANITIZED_TESTS ${name})
-    get_property(earlier GLOBAL PROPERTY CAIRN_SANITIZED_TESTS)
-    list(LENGTH earlier count)
-    math(EXPR core "${count} % ${CAIRN_CORES}")
-    add_test(NAME ${name}.asan COMMAND ${ARGN})
-    set_tests_properties(${name}.asan PROPERTIES LABELS "asan;with-clients" TIMEOUT 3600 COST 300 RESOURCE_LOCK core_${core}
-      FIXTURES_REQUIRED sanitizer_build)
-  endif()
-endfunction()
-
 get_property(modules GLOBAL PROPERTY CAIRN_MODULES)
 foreach(module ${modules})
   string(REPLACE "/" "_" name ${module})
@@ -96,31 +72,9 @@ set_target_properties(cairn_parse PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_
 file(CONFIGURE OUTPUT include_process_tests.cmake CONTENT "include(\"${PROJECT_BINARY_DIR}/process_tests.cmake\" OPTIONAL)\n")
 set_property(DIRECTORY PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/include_process_tests.cmake)
 
-foreach(part protocol released_api simulation tidy)
+foreach(part fuzz protocol released_api simulation tidy)
   add_subdirectory(${part})
 endforeach()
-if(CAIRN_FUZZERS)
-  add_subdirectory(fuzz)
-elseif(CMAKE_BUILD_TYPE STREQUAL "Dev")
-  add_custom_target(cairn_fuzzers)  # only Clang has libFuzzer
-endif()
 
-# The unit tests that scripts/test --with-clients also runs with sanitizers. They have cases that can fail only by a
-# crash, or that disable a guard.
-set(sanitized_units log record runtime storage protocol_golden)
-# The other modules of tests/features/project/guards_test.py.
-set(guarded_units backup balance broker config controller coordinator group metadata partition quorum raft replication server
-  share tiering transaction)
-if(CMAKE_BUILD_TYPE STREQUAL "Dev")
-  add_custom_target(cairn_sanitized)
-  add_dependencies(cairn_sanitized cairnd cairn_simulate cairn_fuzzers)
-  foreach(unit ${sanitized_units} ${guarded_units})
-    add_dependencies(cairn_sanitized cairn_${unit}_tests)
-  endforeach()
-endif()
-foreach(unit ${sanitized_units})
-  cairn_sanitized_test(cairn_${unit}_tests ${CAIRN_DEV_CTEST} -R ^cairn_${unit}_tests$)
-endforeach()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  cairn_sanitized_test(fuzz ${CAIRN_DEV_CTEST} -L ^fuzz$)
-endif()
+add_custom_target(cairn_sanitized)  # what the stage `units` runs from the preset `dev`
+add_dependencies(cairn_sanitized cairnd cairn_simulate cairn_fuzzers cairn_unit_tests)

@@ -21,6 +21,7 @@ HAS_FAILED = pytest.StashKey[bool]()
 
 def pytest_addoption(parser):
     parser.addoption("--results", type=pathlib.Path, help="write the outcome to this file, for scripts/run-tests")
+    parser.addoption("--part", choices=ctest_bridge.PARTS, help="run only the cases whose markers put them in this part of a file")
     parser.addoption("--write-ctest", type=pathlib.Path, help="write the collected files to this file as CTest tests")
 
 
@@ -38,6 +39,8 @@ def pytest_configure(config):
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(session, config, items):
     """Runs before -k deselects cases."""
+    if part := config.getoption("--part"):
+        items[:] = [item for item in items if ctest_bridge.part_of(item) == part]
     if not config.getoption("--write-ctest") or session.testsfailed:
         return
     if empty := ctest_bridge.files_without_cases(items, [config.rootpath / folder for folder in config.getini("testpaths")]):

@@ -30,39 +30,27 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CAIRN_MUTANTS)  # this simulator 
   target_compile_options(cairn_simulate PRIVATE ${CAIRN_LESS_INLINING} ${CAIRN_LESS_OPTIMISED})
 endif()
 
-# Simulations yield the CPU to the tests with real processes, which have timeouts.
 function(cairn_simulation name)
-  add_test(NAME simulation_${name} COMMAND nice -n 10 ${ARGN})
+  add_test(NAME simulation_${name} COMMAND ${ARGN})
   # Deep stacks of each allocation cost a tenth of the time.
   set_tests_properties(simulation_${name} PROPERTIES TIMEOUT 2400 LABELS simulation
     ENVIRONMENT "ASAN_OPTIONS=malloc_context_size=3")
 endfunction()
 
-function(cairn_sanitized_simulation name)
-  cairn_sanitized_test(simulation_${name} ${CMAKE_COMMAND} -E env ASAN_OPTIONS=malloc_context_size=3
-    nice -n 10 ${CAIRN_DEV_BUILD}/tests/simulation/cairn_simulate ${ARGN})
-endfunction()
-
-# With the simulator of this build, and for scripts/test --with-clients also with that of the preset `dev`.
 function(cairn_short_simulation name)
   cairn_simulation(${name} $<TARGET_FILE:cairn_simulate> ${ARGN})
-  cairn_sanitized_simulation(${name} ${ARGN})
 endfunction()
 
-# The first seed runs twice, to check determinism. Sanitizers make a seed several times as slow, so
-# scripts/test --with-clients repeats only the first seed with them, and the release check all.
+# The first seed runs twice, to check determinism.
 function(cairn_simulate_kind kind seeds)
-  cairn_simulation(${kind} $<TARGET_FILE:cairn_simulate> --kind ${kind} --seeds ${seeds} --seconds 15 --twice ${seeds} ${ARGN})
-  cairn_sanitized_simulation(${kind} --kind ${kind} --seeds 1 --seconds 15 --twice 0)
+  cairn_short_simulation(${kind} --kind ${kind} --seeds ${seeds} --seconds 15 --twice ${seeds} ${ARGN})
 endfunction()
 
 # Guards whose absence is found within a few seeds; the whole table: scripts/simulate --mutants all.
 # About one seed in 30 finds G4, and any change of the code draws the seeds anew.
 function(cairn_find_mutants name mutants)
   if(CAIRN_MUTANTS)
-    cairn_simulation(${name} $<TARGET_FILE:cairn_simulate> --most 300 --mutants ${mutants})
-  else()
-    cairn_sanitized_simulation(${name} --most 300 --mutants ${mutants})
+    cairn_short_simulation(${name} --most 300 --mutants ${mutants})
   endif()
 endfunction()
 
@@ -80,8 +68,7 @@ cairn_simulate_kind(backup 6)
 cairn_simulate_kind(twins 8 --twice 2)
 # A follower joins a leader whose local retention deletes a segment every second.
 cairn_short_simulation(tiering_follower --kind tiering --first 2301 --seeds 1 --seconds 8 --twice 0)
-cairn_simulation(storage $<TARGET_FILE:cairn_simulate> --kind storage --seeds 60)
-cairn_sanitized_simulation(storage --kind storage --seeds 10)
+cairn_short_simulation(storage --kind storage --seeds 60)
 # 4461: a roll beside a flush, after a refused append. 4468: a flush beside a truncation whose sync fails.
 cairn_short_simulation(storage_races --kind storage --first 4461 --seeds 8)
 cairn_find_mutants(mutants J1,J6,J7,J10,L27,L28,L29,L32)

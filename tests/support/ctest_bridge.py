@@ -9,28 +9,31 @@ import pytest
 
 import needs
 from cairn_process import BUILD, ROOT
-from waiting import TimedOut
+from waiting import WAIT_SECONDS, TimedOut
 
-# Label -> the suffix of a file's CTest name if it also has cases of an earlier level, and the marker expression.
-LEVELS = {"": ("", "not with_clients and not long"), "with-clients": (".clients", "with_clients and not long"), "all": (".long", "long")}
-# Marker -> the label and the environment of the additional run.
-SANITIZED = {"asan": ("with-clients", f"CAIRND={ROOT}/build/dev/bin/cairnd"),
-             "tsan": ("all", f"CAIRND={ROOT}/build/tsan/bin/cairnd;CAIRN={ROOT}/build/tsan/bin/cairn;TSAN_OPTIONS=halt_on_error=1")}
+# The parts into which markers divide a file: the markers that a case needs for it, and the labels. The last match counts.
+# A part's name is the suffix of its CTest test, unless it is the first part that the file has.
+PARTS = {"quick": ((), ("ci",)),
+         "clients": (("with_clients",), ("with-clients",)),
+         "promise": (("promise",), ("promise",)),
+         "staged": (("staged",), ("staged",)),
+         "staged_clients": (("staged", "with_clients"), ("staged", "with-clients")),
+         "long": (("long",), ("all",))}
+THREAD_SANITIZER = f"CAIRND={ROOT}/build/tsan/bin/cairnd;CAIRN={ROOT}/build/tsan/bin/cairn;TSAN_OPTIONS=halt_on_error=1"
 
 
-def level_of(item):
-    return "all" if item.get_closest_marker("long") else "with-clients" if item.get_closest_marker("with_clients") else ""
+def part_of(item):
+    return next(part for part, (markers, _) in reversed(PARTS.items()) if all(map(item.get_closest_marker, markers)))
 
 
-def ctest_entry(name, items, expression, labels, environment=""):
+def ctest_entry(name, items, selection, labels, environment=""):
     seconds = max((marker.args[0] for item in items for marker in item.iter_markers("seconds")), default=10)
     alone = any(item.get_closest_marker("alone") for item in items)
-    is_sanitized = "asan" in labels or any(item.get_closest_marker("sanitizer_build") for item in items)
     results = BUILD / "Testing/results" / f"{name}.json"
-    return (f'add_test("{name}" "{sys.executable}" -m pytest -q "{items[0].path}" -m "{expression}" "--results={results}")\n'
-            f'set_tests_properties("{name}" PROPERTIES WORKING_DIRECTORY "{ROOT}" TIMEOUT {600 + 10 * seconds} COST {seconds}'
-            f' RUN_SERIAL {alone} LABELS "{";".join(filter(None, (items[0].path.parent.name, *labels)))}"'
-            f' FIXTURES_REQUIRED "{"sanitizer_build" if is_sanitized else ""}"'
+    timeout = WAIT_SECONDS * (4 + seconds / 18)  # with the default limit, ten times the usual time and four waits that expire
+    return (f'add_test("{name}" "{sys.executable}" -m pytest -q "{items[0].path}" {selection} "--results={results}")\n'
+            f'set_tests_properties("{name}" PROPERTIES WORKING_DIRECTORY "{ROOT}" TIMEOUT {timeout:.0f} COST {seconds}'
+            f' RUN_SERIAL {alone} LABELS "{";".join((items[0].path.parent.name, *labels))}"'
             f' ENVIRONMENT "CAIRN_BUILD={BUILD};{environment}")\n')
 
 
@@ -39,14 +42,11 @@ def ctest_entries(items):
     for item in items:
         files[item.path].append(item)
     for path, cases in files.items():
-        levels = [(label, chosen) for label in LEVELS if (chosen := [item for item in cases if level_of(item) == label])]
-        for index, (label, chosen) in enumerate(levels):
-            suffix, expression = LEVELS[label]
-            yield ctest_entry(path.stem + (suffix if index else ""), chosen, expression, ("process", label))
-        for marker, (label, environment) in SANITIZED.items():
-            chosen = [item for item in cases if item.get_closest_marker(marker) and level_of(item) != "all"]
-            if chosen and (marker, BUILD.name) != ("asan", "dev"):  # every test of that build has ASan
-                yield ctest_entry(f"{path.stem}.{marker}", chosen, f"{marker} and not long", (marker, label), environment)
+        parts = [(part, chosen) for part in PARTS if (chosen := [item for item in cases if part_of(item) == part])]
+        for index, (part, chosen) in enumerate(parts):
+            yield ctest_entry(f"{path.stem}.{part}" if index else path.stem, chosen, f"--part={part}", ("process", *PARTS[part][1]))
+        if chosen := [item for item in cases if item.get_closest_marker("tsan") and part_of(item) != "long"]:
+            yield ctest_entry(f"{path.stem}.tsan", chosen, '-m "tsan and not long"', ("tsan", "all"), THREAD_SANITIZER)
 
 
 def files_without_cases(items, folders):

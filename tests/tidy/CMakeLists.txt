@@ -4,14 +4,13 @@ add_test(NAME tidy COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tid
 set_tests_properties(tidy PROPERTIES LABELS tidy)
 add_test(NAME console_types COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/console-types --check)
 set_tests_properties(console_types PROPERTIES LABELS tidy)
-add_test(NAME format COMMAND nice -n 10 ${PROJECT_SOURCE_DIR}/scripts/format --check)
+add_test(NAME format COMMAND ${PROJECT_SOURCE_DIR}/scripts/format --check)
 set_tests_properties(format PROPERTIES LABELS "tidy;with-clients")
 # scripts/test --all runs the tests of the preset `dev`, and lints everything.
-add_test(NAME lint COMMAND nice -n 10 ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/lint $<$<CONFIG:Dev>:--all>
+add_test(NAME lint COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/lint $<$<CONFIG:Dev>:--all>
   COMMAND_EXPAND_LISTS)
-# Linting everything takes half an hour on two slow, shared cores, and it yields to the process tests.
-set_tests_properties(lint PROPERTIES LABELS "tidy;with-clients" TIMEOUT $<IF:$<CONFIG:Dev>,14400,3600> COST 1000
-  FIXTURES_REQUIRED sanitizer_build)  # only that build compiles the fuzzers
+# Linting everything takes half an hour on two slow cores. It uses all cores, so no test runs beside it.
+set_tests_properties(lint PROPERTIES LABELS "tidy;with-clients" TIMEOUT 14400 COST 1000 RUN_SERIAL ON)
 
 # What they take from others is precompiled; that they include it is a rule of the lint.
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}

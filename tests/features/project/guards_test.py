@@ -14,13 +14,9 @@ from cairn_process import BUILD, ROOT
 from cmake_projects import cached
 from waiting import WAIT_SECONDS
 
-pytestmark = pytest.mark.seconds(200)
-
 PAGE = ROOT / "docs/internals/GUARDS.md"
-# The release programs cannot disable a guard, so scripts/test --with-clients takes those of the sanitizer build.
-HAS_MUTANTS = cached("CAIRN_MUTANTS") == "ON"
-MUTANT_BUILD = BUILD if HAS_MUTANTS else ROOT / "build/dev"
-MARKS = () if HAS_MUTANTS else (pytest.mark.with_clients, pytest.mark.sanitizer_build)
+# The release programs cannot disable a guard. The stage `processes` of the release check runs these cases.
+NEEDS_MUTANTS = pytest.mark.skipif(cached("CAIRN_MUTANTS") != "ON", reason="a build without mutants")
 
 
 class Guard(NamedTuple):
@@ -345,22 +341,28 @@ def test_the_page_lists_the_guards():
 
 @pytest.fixture(scope="module")
 def programs():
-    return {path.name: path for path in (MUTANT_BUILD / "tests").rglob("cairn_*_tests")}
+    return {path.name: path for path in (BUILD / "tests").rglob("cairn_*_tests")}
 
 
 SIMULATED = [name for name, guard in GUARDS.items() if guard.module == "simulation"]
 FIRST_SEEDS = {"U16": 32}  # few seeds find this guard, and a search from seed 1 takes minutes
 
 
-@pytest.mark.parametrize("guard", [pytest.param(name, marks=MARKS) for name in SIMULATED])
+@NEEDS_MUTANTS
+@pytest.mark.staged
+@pytest.mark.seconds(200)
+@pytest.mark.parametrize("guard", SIMULATED)
 def test_a_simulated_run_fails_without_the_guard(guard):
-    command = [MUTANT_BUILD / "tests/simulation/cairn_simulate", "--kind", GUARDS[guard].tests, "--seeds", "40", "--seconds", "15",
+    command = [BUILD / "tests/simulation/cairn_simulate", "--kind", GUARDS[guard].tests, "--seeds", "40", "--seconds", "15",
                "--first", str(FIRST_SEEDS.get(guard, 1)), "--twice", "0", "--until-found", "--mutant", guard]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=600, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=4 * WAIT_SECONDS, check=False)
     assert done.returncode == 1 and " broke (" in done.stdout + done.stderr, done.stdout + done.stderr
 
 
-@pytest.mark.parametrize("guard", [pytest.param(name, marks=MARKS) for name in GUARDS if name not in SIMULATED])
+@NEEDS_MUTANTS
+@pytest.mark.staged
+@pytest.mark.seconds(200)
+@pytest.mark.parametrize("guard", [name for name in GUARDS if name not in SIMULATED])
 def test_the_listed_tests_fail_without_the_guard(programs, guard):
     _, module, tests = GUARDS[guard]
     program = programs[f"cairn_{module}_tests"]

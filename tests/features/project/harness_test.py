@@ -93,21 +93,28 @@ def test_a_file_without_cases_fails_the_listing(folder):
     assert done.returncode != 0 and [name for name in files if name in message] == list(files)[:3]
 
 
-@pytest.mark.parametrize(("selected", "expected"), [("plain_test", ["plain_test"]),
-                                                    ("plain_test.asan", ["sanitizer_build", "plain_test.asan"]),
-                                                    ("marked_test", ["sanitizer_build", "marked_test"])])
-def test_only_the_users_of_the_sanitizer_build_wait_for_it(folder, selected, expected):
-    """That build may be out of date, so it also runs if it is excluded, as by run-tests --remaining."""
-    for name, marker in (("plain_test.py", "asan"), ("marked_test.py", "sanitizer_build")):
-        (folder / name).write_text(f"import pytest\n@pytest.mark.{marker}\ndef test_a(): pass")
-    listing = folder / "CTestTestfile.cmake"
-    run(sys.executable, "-m", "pytest", "-c", ROOT / "pytest.ini", "-p", "conftest", "-o", f"testpaths={folder}", "--collect-only",
-        f"--write-ctest={listing}", folder, cwd=folder,
-        env=os.environ | {"PYTHONPATH": f"{ROOT}/tests:{ROOT}/tests/support", "CAIRN_BUILD": str(folder)})
-    listing.write_text(listing.read_text() + "add_test(sanitizer_build true)\n"
-                       "set_tests_properties(sanitizer_build PROPERTIES FIXTURES_SETUP sanitizer_build)\n")
-    shown = run("ctest", "--test-dir", folder, "-N", "-R", f"^{selected}$", "-E", "sanitizer_build")
-    assert sorted(re.findall(r"Test +#\d+: (\S+)", shown)) == sorted(expected)
+def test_each_case_runs_in_one_test_with_the_labels_of_its_markers(folder):
+    cases = {"plain": "", "promised": "promise", "java": "with_clients", "slow": "staged", "go": "staged with_clients",
+             "hour": "long with_clients"}
+    lines = ["import pytest"]
+    for name, markers in cases.items():
+        lines += [*(f"@pytest.mark.{marker}" for marker in markers.split()), f"def test_{name}(): pass"]
+    (folder / "sample_test.py").write_text("\n".join(lines))
+    options = ("-c", ROOT / "pytest.ini", "-p", "conftest", "-o", f"testpaths={folder}", "--collect-only")
+    how = {"cwd": folder, "env": os.environ | {"PYTHONPATH": f"{ROOT}/tests:{ROOT}/tests/support"}}
+    run(sys.executable, "-m", "pytest", *options, f"--write-ctest={folder}/CTestTestfile.cmake", folder, **how)
+    found = {}
+    for test in json.loads(run("ctest", "--test-dir", folder, "--show-only=json-v1"))["tests"]:
+        (name,) = re.findall(r"::test_(\w+)", run(*test["command"][:-1], *options, **how))
+        (labels,) = (one["value"] for one in test["properties"] if one["name"] == "LABELS")
+        found[name] = set(labels) - {"process", folder.name}
+    assert found == {"plain": {"ci"}, "promised": {"promise"}, "java": {"with-clients"}, "slow": {"staged"},
+                     "go": {"staged", "with-clients"}, "hour": {"all"}}
+
+
+def test_one_variable_sets_the_limit_of_all_waits(folder):
+    passed, report = outcome(folder, "assert WAIT_SECONDS == wait_until.__defaults__[0] == 9999", CAIRN_WAIT_SECONDS="9999")
+    assert passed, report
 
 
 def test_a_deliberate_difference_pins_both_responses():

@@ -9,7 +9,7 @@ from cairn_process import BUILD, ROOT, run
 from cmake_projects import build_against, build_project
 from needs import skip
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(60)]
 
 
 @pytest.fixture(scope="module")

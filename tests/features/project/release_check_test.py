@@ -9,23 +9,45 @@ import pytest
 
 from cairn_process import BUILD, ROOT, run
 
-STAGES = runpy.run_path(str(ROOT / "scripts/release-check"))["STAGES"]
+SCRIPT = runpy.run_path(str(ROOT / "scripts/release-check"))
+STAGES = SCRIPT["STAGES"]
 
 
 def test_each_test_is_in_one_stage(folder):
     def listed(*selection):
-        names = re.findall(r"Test +#\d+: (\S+)", run("ctest", "--test-dir", folder, "-N", *selection))
-        return [name for name in names if not name.endswith(".asan") and name != "sanitizer_build"]
+        return re.findall(r"Test +#\d+: (\S+)", run("ctest", "--test-dir", folder, "-N", *selection))
     (folder / "CTestTestfile.cmake").write_text(f'subdirs("{BUILD}")\n')
-    # The stages build with sanitizers themselves, and run the originals of the .asan tests. Stages with `cases` share a file.
+    # Stages with `cases` share a file.
     selections = {stage.selection for stage in STAGES}
     counts = collections.Counter(name for one in selections for name in listed(*one.split()))
     assert counts == collections.Counter(listed())
 
 
-def test_the_nightly_workflow_runs_every_stage():
+def test_the_nightly_workflow_runs_every_stage_that_a_hosted_runner_can():
     matrix = re.search(r"stage: \[(.*?)\]", (ROOT / ".github/workflows/ci.yaml").read_text(), re.DOTALL)[1]
-    assert re.findall(r"[\w-]+", matrix) == [stage.name for stage in STAGES if not stage.is_platform]
+    assert re.findall(r"[\w-]+", matrix) == [stage.name for stage in STAGES if not stage.is_platform and stage.name != "kubernetes"]
+
+
+def test_the_table_of_paths_names_only_stages():
+    assert set(" ".join(SCRIPT["CONCERNS"].values()).split()) <= set(SCRIPT["NAMES"])
+
+
+def test_a_change_selects_the_stages_that_it_concerns(clone):
+    def concerned(*named):
+        done = clone.script("release-check", "--list", "--since", base, *named)
+        assert done.returncode == 0, done
+        return done.stdout.split()
+    base = clone.git("rev-parse", "HEAD")
+    (clone.path / "docs/NEW.md").touch()
+    assert concerned() == [] and concerned("seeds") == ["seeds"]
+    clone.git("mv", "packaging/helm/cairn/values.yaml", "docs")
+    clone.commit()
+    assert concerned() == ["clients", "kubernetes"]
+    (clone.path / "src/storage/added.cpp").touch()
+    assert {"units", "processes", "seeds", "upgrades"} <= set(concerned())
+    for wrong in ("no-such-commit", ""):
+        done = clone.script("release-check", "--since", wrong)
+        assert done.returncode == 2 and "--since needs a commit" in done.stderr, done
 
 
 @pytest.fixture
@@ -74,8 +96,9 @@ def replace_tests(clone, commands):
 
 def test_a_change_that_is_undone_while_a_stage_runs_fails_it(mocked):
     replace_tests(mocked, "echo >>README.md && git checkout -q README.md")
-    assert "do not count" in mocked.script("release-check", "seeds").stdout
-    assert states(mocked, "seeds") == (1, ["failed"])
+    done = mocked.script("release-check", "seeds")
+    assert done.returncode == 1 and "do not count" in done.stdout, done
+    assert states(mocked, "seeds") == (1, ["not run"])
 
 
 @pytest.mark.parametrize(("change", "kept"), [("true", True), ("echo >>README.md", False)])
@@ -84,7 +107,7 @@ def test_a_killed_stage_keeps_its_passes_only_from_an_unchanged_tree(mocked, fol
     mocked.script("release-check", "seeds")
     if not kept:
         mocked.git("checkout", "README.md")
-    assert states(mocked, "seeds") == (1, ["interrupted"])
+    assert states(mocked, "seeds") == (1, ["interrupted" if kept else "not run"])
     assert (mocked.script("release-check", "seeds").returncode == 0) == kept
 
 
@@ -104,7 +127,7 @@ def test_a_stage_ignores_selections_and_keeps_its_seed(mocked):
 
 
 def test_a_stage_runs_until_its_tests_have_ended(mocked):
-    replace_tests(mocked, "kill -9 $PPID; sleep 1; scripts/release-check --status seeds")
+    replace_tests(mocked, "kill -9 $PPID; while [ -e /proc/$PPID/exe ]; do sleep 0.05; done; scripts/release-check --status seeds")
     assert re.search("^seeds +running", mocked.script("release-check", "seeds").stdout, re.MULTILINE)
 
 
@@ -126,11 +149,11 @@ def test_again_discards_the_results_of_all_named_stages_at_once(mocked, folder):
     assert states(mocked, "mutants") == (1, ["not run"])
 
 
-def test_a_change_voids_only_the_passes_of_its_own_run(mocked):
+def test_a_new_file_voids_the_passes_of_the_running_stage(mocked):
     replace_tests(mocked, 'if [ -e "$3" ]; then touch notes; fi; echo a >>"$3"; false')
     mocked.script("release-check", "seeds")
     assert "changed meanwhile: notes" in mocked.script("release-check", "seeds").stdout
-    assert next(mocked.path.glob("build/release-check/*/seeds/passed.txt")).read_text() == "a\n"
+    assert not list(mocked.path.glob("build/release-check/*/seeds/passed.txt"))
 
 
 def test_a_corrupt_result_counts_as_not_run(mocked):

@@ -5,7 +5,7 @@ import os
 import signal
 import subprocess
 
-from cairn_process import ROOT
+from cairn_process import CACHE, ROOT
 from needs import NO_CLIENTS
 from waiting import WAIT_SECONDS, wait_until
 
@@ -53,7 +53,7 @@ def test_a_failed_process_test_gets_no_second_run(folder):
 
 
 def test_a_timeout_that_passes_its_second_run_is_flaky(folder):
-    assert summary(folder, {"a": (FAILS_ONCE, TIMED_OUT), "a.asan": (FAILS_ONCE, TIMED_OUT)}) == (0, ["FLAKY a", "FLAKY a.asan"])
+    assert summary(folder, {"a": (FAILS_ONCE, TIMED_OUT), "a.tsan": (FAILS_ONCE, TIMED_OUT)}) == (0, ["FLAKY a", "FLAKY a.tsan"])
 
 
 def test_a_flaky_test_hides_no_failure(folder):
@@ -83,8 +83,8 @@ def test_the_remaining_tests_are_those_that_were_not_passed_completely(folder):
     run_tests(folder, tests)
     for mark in folder.glob("*.ran"):
         mark.unlink()
-    run_tests(folder, tests | {"passed.asan": marks}, "--remaining")
-    assert {mark.stem for mark in folder.glob("*.ran")} == {"failed", "incomplete", "passed.asan"}
+    run_tests(folder, tests | {"passed.tsan": marks}, "--remaining")
+    assert {mark.stem for mark in folder.glob("*.ran")} == {"failed", "incomplete", "passed.tsan"}
 
 
 def test_a_resumed_run_repeats_only_what_has_not_passed(folder):
@@ -99,7 +99,7 @@ def test_a_resumed_run_repeats_only_what_has_not_passed(folder):
 
 
 def test_an_interrupted_run_keeps_what_has_passed(folder):
-    (folder / "CTestTestfile.cmake").write_text("add_test(quick true)\nadd_test(slow sleep 100)\n")
+    (folder / "CTestTestfile.cmake").write_text("add_test(quick true)\nadd_test(slow sleep 10000)\n")
     passed = folder / "passed.txt"
     with subprocess.Popen([ROOT / "scripts/run-tests", folder, "--resume", passed], start_new_session=True) as running:
         try:
@@ -110,7 +110,7 @@ def test_an_interrupted_run_keeps_what_has_passed(folder):
 
 
 def test_a_second_run_on_the_same_build_is_refused(folder):
-    (folder / "CTestTestfile.cmake").write_text('add_test(slow sh -c "touch began; sleep 100")\n')
+    (folder / "CTestTestfile.cmake").write_text('add_test(slow sh -c "touch began; sleep 10000")\n')
     with subprocess.Popen([ROOT / "scripts/run-tests", folder], start_new_session=True) as running:
         try:
             wait_until((folder / "began").exists, "the start of the test")
@@ -121,11 +121,11 @@ def test_a_second_run_on_the_same_build_is_refused(folder):
 
 
 def test_sigterm_also_ends_the_tests(folder):
-    (folder / "CTestTestfile.cmake").write_text('add_test(slow flock held sh -c "touch began; exec sleep 600")\n')
+    (folder / "CTestTestfile.cmake").write_text('add_test(slow flock held sh -c "touch began; exec sleep 10000")\n')
     with subprocess.Popen([ROOT / "scripts/run-tests", folder]) as running:
         wait_until((folder / "began").exists, "the start of the test")
         running.terminate()
-    assert call("flock", "--wait", "60", folder / "held", "true")[0] == 0
+    assert call("flock", "--wait", str(WAIT_SECONDS), folder / "held", "true")[0] == 0
 
 
 def test_a_process_test_that_reports_nothing_fails(folder):
@@ -162,6 +162,17 @@ def test_help_does_nothing_else(clone):
             done = clone.script(script.name, "--help")
             assert done.returncode == 0 and done.stdout and not done.stderr, done
     assert not (clone.path / "build").exists() and not clone.git("status", "--porcelain")
+
+
+def test_stress_repeats_tests_until_one_fails(folder):
+    (folder / "third_test.py").write_text(f"def test_third():\n    with open('{folder}/runs', 'a') as runs:\n"
+                                          "        runs.write('x')\n        assert runs.tell() != 3\n")
+    def stress(*options):
+        code, _ = call(ROOT / "scripts/stress", *options, folder / "third_test.py", CAIRN_TEST_CACHE=str(CACHE))
+        return code, len((folder / "runs").read_text())
+    assert stress() == (1, 3)
+    assert stress("--times", "2") == (0, 5)
+    assert stress("--times", "0") == (2, 5)
 
 
 def test_only_listed_skips_are_permitted(folder):
