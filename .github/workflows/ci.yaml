@@ -29,19 +29,23 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # the lint and the tests of earlier releases need the history
-      - uses: mamba-org/setup-micromamba@v2  # for Helm, Kubernetes and the newest libraries
-      - uses: actions/cache@v5
+      - uses: actions/cache/restore@v5
+        id: cache
         with:
           path: /var/cache/cairn
-          key: cairn-${{ github.sha }}
+          key: cairn-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: cairn-
       - name: Build and test
-        env:
-          # clang-tidy checks everything since this commit, whatever tests/tidy/linted_commit says.
-          CAIRN_LINT_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+        timeout-minutes: 100  # below the job's limit, so that the cache is saved
         run: |
           git config --global --add safe.directory '*'
           .ci/run
+      - name: Save the cache, also after a failure
+        if: always() && steps.cache.outcome == 'success'
+        uses: actions/cache/save@v5
+        with:
+          path: /var/cache/cairn
+          key: ${{ steps.cache.outputs.cache-primary-key }}
   ubuntu:
     runs-on: ubuntu-latest
     timeout-minutes: 120
@@ -58,7 +62,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - name: Run the README's two commands
         run: |
           git config --global --add safe.directory '*'
@@ -71,8 +75,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [lint, units, processes, clients, threads, seeds, mutants, long, kafka, migration, kafka-suite, upgrades,
-                packages, kubernetes]
+        # The stage kubernetes needs cgroup v1, which hosted runners do not have.
+        stage: [lint, units, processes, clients, threads, seeds, mutants, long, kafka, migration, kafka-suite, upgrades, packages]
     container:
       image: debian:12
       # Tests create mount namespaces and small file systems, and the sanitizers need ptrace.
@@ -86,15 +90,27 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # the lint and the tests of earlier releases need the history
-      - uses: mamba-org/setup-micromamba@v2  # for Helm, Kubernetes and the newest libraries
-      - uses: actions/cache@v5
+      - uses: mamba-org/setup-micromamba@v3  # for Helm and the S3 servers
+      - uses: actions/cache/restore@v5
+        id: cache
         with:
           path: /var/cache/cairn
-          key: nightly-${{ matrix.stage }}.${{ github.sha }}
+          key: nightly-${{ matrix.stage }}.${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: nightly-${{ matrix.stage }}.
       - name: Run the stage with fresh seeds
+        timeout-minutes: 160
+        env:
+          # The runner mounts its host's Docker socket, but that engine shares neither the job's loopback nor its files.
+          # Without an engine, the stage starts its own.
+          DOCKER_HOST: unix:///nonexistent/docker.sock
         run: |
           git config --global --add safe.directory '*'
           seed=$(date +%s)
           echo "CAIRN_FIRST_SEED=$seed CAIRN_SEED=$seed"
           CAIRN_FIRST_SEED=$seed CAIRN_SEED=$seed scripts/release-check ${{ matrix.stage }}
+      - name: Save the cache, also after a failure
+        if: always() && steps.cache.outcome == 'success'
+        uses: actions/cache/save@v5
+        with:
+          path: /var/cache/cairn
+          key: ${{ steps.cache.outputs.cache-primary-key }}

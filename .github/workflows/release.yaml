@@ -26,7 +26,10 @@ jobs:
         with: {name: chart, path: dist/*}
   build:
     needs: chart
+    # The arm64 build is optional: if it fails, the release has only the files for amd64.
+    continue-on-error: ${{ matrix.architecture == 'arm64' }}
     strategy:
+      fail-fast: false
       matrix:
         include:
           - {architecture: amd64, runner: ubuntu-24.04}
@@ -62,7 +65,7 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - name: Build the portable archive and the wheel, and run the wheel's example
         run: |
           scripts/package --portable
@@ -91,7 +94,7 @@ jobs:
         run: |
           sha256sum -- * >../SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --notes "See CHANGELOG.md." ./* ../SHA256SUMS
-      - name: Push the image for both architectures, and the chart
+      - name: Push the image for each architecture that was built, and the chart
         if: vars.REGISTRY != ''
         env:
           REGISTRY: ${{ vars.REGISTRY }}
@@ -100,12 +103,15 @@ jobs:
         run: |
           version=${GITHUB_REF_NAME#v}
           docker login "${REGISTRY%%/*}" --username "$REGISTRY_USER" --password-stdin <<<"$REGISTRY_PASSWORD"
+          images=()
           for architecture in amd64 arm64; do
+            [ "$architecture" = amd64 ] || [ -e "dist/cairn-image-$version-$architecture.tar.gz" ] || continue
+            images+=("$REGISTRY/cairn:$version-$architecture")
             docker load --input "dist/cairn-image-$version-$architecture.tar.gz"
             docker tag "cairn:$version-$architecture" "$REGISTRY/cairn:$version-$architecture"
             docker push "$REGISTRY/cairn:$version-$architecture"
           done
-          # Some Testcontainers modules read the tag as Confluent's version, and need 8 or more: 0.4.0 is also 8.4.0.
+          # Some Testcontainers modules read the tag as Confluent's version, and need 8 or more: 0.5.0 is also 8.5.0.
           docker buildx imagetools create --tag "$REGISTRY/cairn:$version" --tag "$REGISTRY/cairn:$((8 + ${version%%.*})).${version#*.}" \
-            "$REGISTRY/cairn:$version"-{amd64,arm64}
+            "${images[@]}"
           helm push "dist/cairn-$version.tgz" "oci://$REGISTRY/charts"
