@@ -2,7 +2,7 @@
 # Modules stand in the order of docs/internals/ARCHITECTURE.md: each links only modules above it.
 cmake_minimum_required(VERSION 3.25)
 include(cmake/choose_compiler.cmake)
-project(cairn VERSION 0.4.0 LANGUAGES CXX)
+project(cairn VERSION 0.5.0 LANGUAGES CXX)
 
 option(CAIRN_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(CAIRN_UNITY "Compile the files of a module together: a fraction of the work of a first build" ON)
