@@ -15,7 +15,9 @@ from wire import Client
 pytestmark = pytest.mark.seconds(20)
 
 INTERVAL_MS = 15_000  # the default of group.*.max.assignment.interval.ms
-SETTINGS = {f"group.{kind}.assignment.interval.ms": INTERVAL_MS for kind in ("consumer", "share", "streams")}
+# The members send no heartbeats while the interval passes.
+TIMES = {"assignment.interval": INTERVAL_MS, "session.timeout": 600_000, "max.session.timeout": 600_000}
+SETTINGS = {f"group.{kind}.{key}.ms": value for kind in ("consumer", "share", "streams") for key, value in TIMES.items()}
 BOTH = [0, 1]
 DELIBERATE = {
     # Members of a consumer group that waits for an assignment get a shorter heartbeat interval.

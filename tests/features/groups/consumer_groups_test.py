@@ -9,7 +9,9 @@ from protection import add_authorizer
 from waiting import WAIT_SECONDS, wait_until
 from wire import Client
 
-pytestmark = pytest.mark.cluster(offsets_topic_num_partitions=1)
+# The members send no heartbeats.
+pytestmark = pytest.mark.cluster(offsets_topic_num_partitions=1, group_consumer_session_timeout_ms=3_600_000,
+                                 group_consumer_max_session_timeout_ms=3_600_000)
 TOPIC_DENIED, GROUP_DENIED, UNSUPPORTED_VERSION = 29, 30, 35
 
 
@@ -29,7 +31,7 @@ def test_a_disabled_feature_is_named_and_clients_fall_back(node, cli):
     cli("feature", "downgrade", "group.version=0")
     node.stop()
     node.start()
-    assert command in cli("cluster", "health", "--wait", "30") and node.log.read_text().count(command) == 1
+    assert command in cli("cluster", "health", "--wait", WAIT_SECONDS) and node.log.read_text().count(command) == 1
     assert Group(Client(node.bootstrap), "g").full("a", 0) == {"error": UNSUPPORTED_VERSION}
     consume = ("consume", "t", "--group-protocol", "consumer", "--exit", "--group")
     assert cli(*consume, "before") == "one\n"
@@ -61,8 +63,7 @@ def test_describe_shows_what_a_rebalance_waits_for(node, cli):
         assert f"kafka_server_group_coordinator_metrics_{line}\n" in metrics, line
 
 
-@pytest.mark.cluster(group_consumer_min_session_timeout_ms=1000, group_consumer_min_heartbeat_interval_ms=100,
-                     group_consumer_session_timeout_ms=600_000, group_consumer_max_session_timeout_ms=600_000)
+@pytest.mark.cluster(group_consumer_min_session_timeout_ms=1000, group_consumer_min_heartbeat_interval_ms=100)
 def test_a_group_has_its_own_timeouts(node, cli):
     client = prepare(node)
     cli("config", "set", "group", "slow", "consumer.heartbeat.interval.ms=9000")

@@ -10,11 +10,14 @@ from command_line import Cli
 from node_metrics import metric
 from share_streams_wire import ACCEPT, NewerGroup
 from transaction_wire import Owner, coordinator_of
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import GZIP, Client, record_batch
 
-pytestmark = pytest.mark.cluster(offsets_topic_num_partitions=1, share_coordinator_state_topic_num_partitions=2)
 AN_HOUR_MS = 3_600_000
+WAIT_MS = WAIT_SECONDS * 1000
+# No lock expires, so only an acknowledgement or a closed connection releases a record.
+pytestmark = pytest.mark.cluster(offsets_topic_num_partitions=1, share_coordinator_state_topic_num_partitions=2,
+                                 group_share_record_lock_duration_ms=AN_HOUR_MS, group_share_max_record_lock_duration_ms=AN_HOUR_MS)
 
 
 def create_jobs(cli, count):
@@ -62,13 +65,13 @@ def test_by_duration_starts_at_the_first_recent_record(node, cli):
     group.learn_topic_id()
     coordinator_of(group.client, "g", 0)
     wait_until(lambda: group.share_heartbeat("a", 0, ["t"])[4] not in (None, ([],)), "the assignment")
-    assert group.share_fetch("a", 0, wait=30_000) == (0, [(0, 0, 0, [(1, 2, 1)])])
+    assert group.share_fetch("a", 0, wait=WAIT_MS) == (0, [(0, 0, 0, [(1, 2, 1)])])
 
 
 @pytest.mark.cluster(transaction_state_log_num_partitions=1)
 def test_read_committed_skips_aborted_records_and_waits_for_an_open_transaction(node, cli):
     cli("topic", "create", "t", "--partitions", 1)
-    owner = Owner(node.bootstrap, "writer")
+    owner = Owner(node.bootstrap, "writer", timeout_ms=900_000)
     for value, commits in ((b"first", True), (b"aborted", False), (b"second", True)):
         owner.write("t", value)
         owner.end(commits)
@@ -97,7 +100,7 @@ def test_the_only_worker_gets_last_deliveries_one_at_a_time_after_its_crashes(cl
         wait_until(lambda: metric(node, "kafka_server_sharesessioncache_sharepartitionscount") == 0, "the unloading of the partition")
         worker = NewerGroup(Client(node.bootstrap), "g")
         worker.learn_topic_id()
-        assert worker.share_fetch(name, 0, wait=30_000) == (0, [(0, 0, 0, [expected])])
+        assert worker.share_fetch(name, 0, wait=WAIT_MS) == (0, [(0, 0, 0, [expected])])
         return worker
     start_worker("a", (0, 1, 1)).client.close()
     start_worker("b", (0, 1, 2)).client.close()
@@ -112,11 +115,11 @@ def test_a_member_over_its_quota_acquires_nothing(node, cli):
     for _ in range(3):
         assert Client(node.bootstrap).produce("t", 0, record_batch([bytes(100_000)]))[0] == 0
     cli("group", "reset", "g", "--share", "--topic", "t", "--to", "beginning")
-    cli("quota", "set", "--client-id", "wire", "consumer_byte_rate=1000")
+    cli("quota", "set", "--client-id", "wire", "consumer_byte_rate=100")
     first, second = (NewerGroup(Client(node.bootstrap), "g") for _ in range(2))
     for member in (first, second):
         member.learn_topic_id()
-    assert first.share_fetch("a", 0, wait=30_000) == (0, [(0, 0, 0, [(0, 0, 1)])]), "a fetch returns at least one batch"
+    assert first.share_fetch("a", 0, wait=WAIT_MS) == (0, [(0, 0, 0, [(0, 0, 1)])]), "a fetch returns at least one batch"
     assert second.share_fetch("b", 0) == (0, [])
     assert len(cli("consume", "t", "--share", "g", "--count", 2).splitlines()) == 2, "other clients get the rest"
 
@@ -157,17 +160,15 @@ def test_a_dead_letter_that_is_too_large_has_no_value(node, cli):
     assert reject_into_dead_letters(node, cli, batch, 3) == ["before", "", "after"]
 
 
-@pytest.mark.cluster(group_share_record_lock_duration_ms=AN_HOUR_MS, group_share_max_record_lock_duration_ms=AN_HOUR_MS)
 def test_a_closed_connection_releases_its_records_at_once(node, cli):
-    """The locks do not expire during the test."""
     create_jobs(cli, 5)
     cli("group", "reset", "g", "--share", "--topic", "t", "--to", "beginning")
     first, second = (NewerGroup(Client(node.bootstrap), "g") for _ in range(2))
     for member in (first, second):
         member.learn_topic_id()
-    assert first.share_fetch("a", 0, wait=30_000) == (0, [(0, 0, 0, [(0, 4, 1)])])
+    assert first.share_fetch("a", 0, wait=WAIT_MS) == (0, [(0, 0, 0, [(0, 4, 1)])])
     first.client.close()
-    assert second.share_fetch("b", 0, wait=30_000)[1][0][3][0][::2] == (0, 2)
+    assert second.share_fetch("b", 0, wait=WAIT_MS)[1][0][3][0][::2] == (0, 2)
 
 
 @pytest.mark.cluster(start=False, authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -179,7 +180,7 @@ def test_share_and_streams_requests_need_kafkas_permissions(node, cli, folder):
     cli("group", "reset", "g", "--share", "--topic", "t", "--to", "beginning")
     group, closed, streams = (NewerGroup(Client(node.bootstrap), name) for name in ("g", "closed", "s"))
     group.learn_topic_id()
-    assert group.share_fetch("a", 0, wait=30_000)[1][0][3] == [(0, 4, 1)]
+    assert group.share_fetch("a", 0, wait=WAIT_MS)[1][0][3] == [(0, 4, 1)]
     anonymous = "User:ANONYMOUS"
     acls = [(3, "closed", 3, anonymous, "*", 2, 2), (2, "t", 3, anonymous, "*", 8, 3), (2, "log", 3, anonymous, "*", 8, 3),
             (4, "kafka-cluster", 3, anonymous, "*", 8, 3)]
