@@ -103,7 +103,7 @@ CERTIFICATE = TRUST | {"ssl.keystore.type": "PEM", "ssl.keystore.location": f"{B
 
 def check_certificate_is_required(container, address):
     call(container, client_settings("SSL", ssl=CERTIFICATE), "-b", address, "topic", "list")
-    rejected = attempt(container, client_settings("SSL", ssl=TRUST), "-b", address, "--timeout", 5, "topic", "list")
+    rejected = attempt(container, client_settings("SSL", ssl=TRUST), "-b", address, "--timeout", WAIT_SECONDS, "topic", "list")
     assert rejected.returncode != 0 and "certificate" in rejected.stderr, rejected
 
 
