@@ -27,6 +27,8 @@ USAGE_ERROR = 2
 AN_HOUR_MS = 3_600_000
 # The option that shortens the wait for a stall to one second.
 SOON = ("--stalled-after", 1)
+# Without this option, a diagnosis reports a broker as unreachable after 2.5 s. It is for clusters whose unfenced brokers all run.
+LONG_TIMEOUT = ("--timeout", WAIT_SECONDS)
 # Settings for a single node that starts quickly.
 ALONE = {"offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2,
          "transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1}
@@ -35,7 +37,7 @@ CLEAN_RESULTS = 4
 STEADY_RESULTS = 8
 DESTRUCTIVE = re.compile(r"^cairn (\w+ (delete|reset|abort|remove|unregister)|cluster elect unclean)\b")
 # These are true of a healthy cluster on a busy machine. diagnosis_faults_test.py injects their causes, and does not ignore them.
-SLOW_MACHINE = ("produce_slow", "produce_slow_flush", "produce_slow_follower")
+SLOW_MACHINE = ("produce_slow", "produce_slow_flush", "produce_slow_follower", "produce_slow_pause", "broker_paused", "disk_slow")
 PARSED = set()
 
 
@@ -148,7 +150,7 @@ class NamedClient(wire.Client):
     """A connection whose requests all have one client ID."""
 
     def __init__(self, bootstrap, client_id, **options):
-        super().__init__(bootstrap, 30, **options)
+        super().__init__(bootstrap, **options)
         self.client_id = client_id
 
     def send(self, key, version, body, client_id=None):

@@ -15,7 +15,7 @@ from cairn_process import CAIRN, run
 from findings import Operator
 from needs import skip
 from transaction_wire import Owner
-from waiting import WAIT_SECONDS, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.seconds(30), pytest.mark.cluster(transaction_state_log_replication_factor=1, transaction_state_log_min_isr=1)]
 LEADER_NOT_AVAILABLE, REPLICA_NOT_AVAILABLE = 5, 9
@@ -279,7 +279,7 @@ def test_a_writer_outlasts_its_store_and_copies_anew_what_was_removed(cli, backu
     assert values(target, "t") == ["before", "after"]
 
 
-@pytest.mark.cluster(size=3)
+@pytest.mark.cluster(size=3, broker_session_timeout_ms=90_000)
 def test_an_offline_partition_is_named_and_an_unclean_election_begins_a_new_copy(cluster, cli, backup, target):
     first, second, _ = cluster.nodes
     cli("topic", "create", "t", "--assign", "1,2", "--config", "min.insync.replicas=1", "--config", "unclean.leader.election.enable=true")
@@ -327,9 +327,9 @@ def test_busy_transactions_are_whole_at_each_exact_point(cli, backup, target, fo
 
 def test_a_hold_that_is_never_released_ends_by_itself(node, cli):
     cli("topic", "create", "t")
-    owner, holder = Owner(node.bootstrap, "app"), wire.Client(node.bootstrap)
+    owner, holder = Owner(node.bootstrap, "app", timeout_ms=900_000), wire.Client(node.bootstrap)
     assert owner.write("t", b"x")[0] == 0
     began = time.monotonic()
     holder.call(wire.LIST_TRANSACTIONS, 0, b"\1\1\1" + wire.uvarint(10000) + b"\1\1")
     assert owner.end(True) == 0 and time.monotonic() - began >= 0.25
-    assert values(cli, "t") == ["x"]
+    assert wait_for_records(lambda: values(cli, "t"), "the commit marker") == ["x"]

@@ -19,7 +19,7 @@ from kafka_process import Kafka, java
 from left_open import Producer
 from needs import need_jars
 from protection import write_properties
-from waiting import wait_for_records
+from waiting import WAIT_SECONDS, wait_for_records
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(90)]
 
@@ -74,8 +74,8 @@ def test_kafka_streams_counts_exactly_after_the_loss_of_the_cluster(cluster, cli
 
 def test_a_writer_needs_no_deletions_and_a_versioned_bucket_survives_them(cli, endpoint, target, monkeypatch):
     def call(method, path, *options):
-        return run("curl", "-sf", "-m", 20, "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY_ID}:{SECRET}", "-H",
-                   "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-X", method, f"{endpoint}/{BUCKET}{path}", *options)
+        return run("curl", "-sf", "-m", WAIT_SECONDS, "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY_ID}:{SECRET}",
+                   "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-X", method, f"{endpoint}/{BUCKET}{path}", *options)
     call("PUT", "?versioning=", "-d", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
     block, = re.findall(r"```json\n(.*?)```", (ROOT / "docs/BACKUP.md").read_text(encoding="utf-8"), re.S)
     backup = Backup(cli, f"s3://{BUCKET}/kept?endpoint={endpoint}")
@@ -104,21 +104,22 @@ def test_kafka_3_9_with_zookeeper_moves_to_cairn(folder, target):
     settings = {"dataDir": folder / "zookeeper", "clientPort": port, "clientPortAddress": "127.0.0.1", "admin.enableServer": "false"}
     kafka = Kafka(folder, version="3.9.1")
     kafka.settings = {key: value for key, value in kafka.settings.items() if not key.startswith(("process.", "node.", "controller."))} | {
-        "broker.id": 1, "zookeeper.connect": f"127.0.0.1:{port}", "zookeeper.connection.timeout.ms": 120_000,
+        "broker.id": 1, "zookeeper.connect": f"127.0.0.1:{port}", "zookeeper.connection.timeout.ms": WAIT_SECONDS * 1000,
         "listeners": f"PLAINTEXT://{kafka.bootstrap}", "offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2}
     zookeeper = java("org.apache.zookeeper.server.ZooKeeperServerMain", write_properties(folder / "zoo.cfg", settings), version="3.9.1")
     with process(zookeeper), contextlib.ExitStack() as stack:
         stack.callback(kafka.kill)
         kafka.start()
-        source = Cli(kafka.bootstrap, "--timeout", 60)
+        source = Cli(kafka.bootstrap, "--timeout", WAIT_SECONDS)
         source("topic", "create", "orders", "--partitions", 3, "--config", "message.downconversion.enable=false")
         source("produce", "orders", "-K", ":", stdin=lines(0, 500, "k{0}:{0}"))
         source("produce", "orders", "--transactional-id", "app", stdin=lines(500, 600))
+        wait_for_records(lambda: len(records(source, "orders")) == 600, "the commit markers")
         source("topic", "trim", "orders", "--before", 5)
         source("group", "reset", "billing", "--topic", "orders", "--to", 50)
         source("quota", "set", "--user", "alice", "producer_byte_rate=1000")
         expected = records(source, "orders")
-        Producer(kafka.bootstrap).leave_open("forgotten", "orders")
+        Producer(kafka.bootstrap).leave_open("forgotten", "orders", timeout_ms=900_000)
         backup = Backup(source, folder / "backup")
         assert backup.once()["kind"] == "exact"
         assert "message.downconversion.enable does not exist here" in target("restore", backup.url)

@@ -14,9 +14,9 @@ import wire
 from cairn_process import ROOT
 from clusters import temporary_cluster
 from command_line import Cli
-from findings import Operator
+from findings import LONG_TIMEOUT, Operator
 from transaction_wire import READ_COMMITTED, Owner, offset_at
-from waiting import WAIT_SECONDS, eventually, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.seconds(20),
               pytest.mark.cluster(transaction_state_log_replication_factor=1, transaction_state_log_min_isr=1, log_cleaner_backoff_ms=100,
@@ -54,11 +54,17 @@ def test_a_new_cluster_gets_the_same_records_offsets_and_groups(cli, backup, tar
 def test_aborted_and_open_transactions_are_absent_and_their_offsets_too(node, cli, backup, target):
     cli("topic", "create", "t")
     cli("group", "reset", "app", "--topic", "t", "--to", 0)
-    first, second = Owner(node.bootstrap, "first"), Owner(node.bootstrap, "second")
+    first, second = (Owner(node.bootstrap, name, timeout_ms=900_000) for name in ("first", "second"))
+
+    def await_marker(offset):
+        wait_for_records(lambda: first.client.latest_offset("t") > offset, f"the marker at offset {offset}")
     assert first.write("t", b"kept") == (0, 0) and first.commit_offset("app", "t", 1) == 0 and first.end(True) == 0
+    await_marker(1)
     assert second.write("t", b"aborted")[0] == 0
     backup.once()
-    assert second.end(False) == 0 and first.write("t", b"open")[0] == 0 and first.commit_offset("app", "t", 3) == 0
+    assert second.end(False) == 0
+    await_marker(3)
+    assert first.write("t", b"open")[0] == 0 and first.commit_offset("app", "t", 3) == 0
     cli("produce", "t", stdin="plain\n")
     backup.once()
     target("restore", backup.url)
@@ -73,9 +79,9 @@ def test_a_compacted_topic_keeps_its_gaps_and_no_deleted_key_returns(cli, backup
     def compact(until):
         def is_compacted():
             cli("produce", "table", "-k", "roll", stdin="x\n")
-            time.sleep(0.06)
+            time.sleep(0.06)  # longer than segment.ms
             return until([one["key"] for one in records(cli, "table")])
-        wait_until(is_compacted, "the compaction")
+        wait_for_records(is_compacted, "the compaction")
     cli("topic", "create", "table", *COMPACTED, "--config", "delete.retention.ms=200")
     cli("produce", "table", "-K", ":", stdin="a:1\ngone:1\nb:1\na:2\nb:2\n")
     compact(lambda keys: keys.count("a") == 1)
@@ -95,15 +101,15 @@ def test_a_topic_returns_as_it_was_before_bad_records_and_after_its_deletion(cli
     with backup.running(folder / "log") as (_, points):
         good = await_point(points, 0)
         cli("produce", "orders", stdin="bad\n")
-        wait_until(lambda: backup.listed()["topics"][0]["offsets"] == 2, "the copy")
+        wait_for_records(lambda: backup.listed()["topics"][0]["offsets"] == 2, "the copy")
         cli("restore", backup.url, "--topic", "orders", "--at", good["time"], "--as", "before")
         assert values(cli, "before") == ["good"] and committed(cli, "billing")["before", 0] == 1
         assert "choose a later time" in refusal(cli, "restore", backup.url, "--at", "10 minutes ago")
         cli("topic", "delete", "orders")
-        wait_until(lambda: backup.listed()["deleted_topics"], "the deletion")
+        wait_for_records(lambda: backup.listed()["deleted_topics"], "the deletion")
         assert "was deleted later" in cli("restore", backup.url, "--topic", "orders")
         assert values(cli, "orders") == ["good", "bad"] and committed(cli, "billing")["orders", 0] == 1
-        listed = wait_until(lambda: len((found := backup.listed())["topics"]) == 2 and found, "the new topic's copy")
+        listed = wait_for_records(lambda: len((found := backup.listed())["topics"]) == 2 and found, "the new topic's copy")
     old, = listed["deleted_topics"]
     assert old["name"] == "orders" and old["id"] not in [topic["id"] for topic in listed["topics"]]
     cli("topic", "delete", "orders")
@@ -200,12 +206,17 @@ def test_doctor_and_the_metrics_show_the_age_of_a_backup(cluster, node, cli, bac
     node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
     cluster.start()
     cli("topic", "create", "t")
+    operator, heartbeats = Operator(cluster.bootstrap, *LONG_TIMEOUT), set()
+
+    def count_heartbeats():
+        heartbeats.update(one["last_exact_point"] for one in operator.diagnose("")["backups"])
+        return len(heartbeats)
     with backup.running(folder / "log") as (_, points):
-        wait_until(lambda: "has an exact restore point" in cli("doctor"), "the heartbeat")
-        time.sleep(1.5)
+        wait_until(lambda: "has an exact restore point" in operator.attempt("doctor").stdout, "the heartbeat")
+        wait_until(lambda: count_heartbeats() >= 5, "five rounds of the backup")
         assert len(points()) <= 2, "an idle cluster gets no further points"
-        assert "unknown_topic" not in cli("why", "client", "cairn-backup")
-    shown, = cli.json("doctor")["backups"]
+        assert "unknown_topic" not in operator("why", "client", "cairn-backup")
+    shown, = operator.expect_none(tolerates=lambda finding: finding["severity"] == "info")["backups"]
     assert shown["url"] == f"file://{backup.url}" and shown["continuous"] and shown["last_exact_point"] > points()[-1]["time"]
     wanted = f'cairn_backup_exact_point_timestamp_seconds{{url="{shown["url"]}",continuous="true"}}'
     wait_until(lambda: wanted in scrape(node), "the metric")

@@ -10,7 +10,7 @@ from clusters import temporary_node
 from command_line import Cli
 from protection import add_all_kinds, client_settings, running, write_properties
 from transaction_wire import Owner
-from waiting import WAIT_SECONDS
+from waiting import WAIT_SECONDS, wait_for_records
 from wire import Client
 
 pytestmark = pytest.mark.cluster(shared=True, transaction_state_log_num_partitions=1, offsets_topic_num_partitions=1)
@@ -41,6 +41,7 @@ def test_consumer_and_producer_properties_are_applied(node, cli):
     cli("topic", "create", "mixed", "--partitions", 1)
     producer = Owner(node.bootstrap, "aborting")
     assert producer.write("mixed", b"aborted")[0] == 0 and producer.end(commits=False) == 0
+    wait_for_records(lambda: producer.client.latest_offset("mixed") == 2, "the abort marker")
     cli("produce", "mixed", "-X", "compression.type=gzip", "-X", "enable.idempotence=FALSE ", stdin="plain\n")
     assert Client(node.bootstrap).fetch("mixed", 0, 2)[2][22] == 1, "the attributes name gzip"
     assert cli("consume", "mixed", "--exit", "-X", "isolation.level=read_committed") == "plain\n"
