@@ -4,7 +4,7 @@ import contextlib
 import time
 
 from steady_clients import SteadyConsumer, SteadyProducer
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 
 def await_writes(producer, count=3):
@@ -19,7 +19,7 @@ def audited_producer(library, cluster, partitions):
         await_writes(producer)
         yield producer
         await_writes(producer)
-        producer.finish(30)
+        producer.finish(WAIT_SECONDS)
     assert not producer.errors
     values = producer.values()
     assert len(values) == len(producer.records), "two records were acknowledged with one offset"

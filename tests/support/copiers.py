@@ -7,7 +7,7 @@ import time
 
 from cairn_process import BUILD, CAIRN, PYTHON, run
 from kafka_process import java
-from waiting import poll
+from waiting import WAIT_SECONDS, poll
 
 TRANSFORM = pathlib.Path(__file__).resolve().parents[1] / "clients/python/transform.py"
 JAVA_TRANSFORM = TRANSFORM.parents[1] / "kafka/Transform.java"
@@ -39,7 +39,7 @@ def feed(cluster, topic, partition, count, rate):
     """Starts a producer of numbered lines, at `rate` records per second."""
     file = cluster.directory / f"lines-{partition}"
     file.write_text("".join(f"p{partition} line {i}\n" for i in range(count)))
-    return subprocess.Popen([CAIRN, "--bootstrap", cluster.bootstrap, "--timeout", "60", "produce", topic, file,
+    return subprocess.Popen([CAIRN, "--bootstrap", cluster.bootstrap, "--timeout", str(WAIT_SECONDS), "produce", topic, file,
                              "-p", str(partition), "--rate", str(rate)], stderr=subprocess.DEVNULL)
 
 
@@ -55,7 +55,7 @@ def assert_copied(bootstrap, topic, counts):
 def committed(bootstrap, topic, partitions, **options):
     """The committed values of each partition. `options` are those of run()."""
     found = [[] for _ in range(partitions)]
-    for line in run(CAIRN, "--bootstrap", bootstrap, "consume", topic, "--isolation", "committed", "--exit",
+    for line in run(CAIRN, "--bootstrap", bootstrap, "--timeout", WAIT_SECONDS, "consume", topic, "--isolation", "committed", "--exit",
                     "-f", "%p %s\\n", **options).splitlines():
         partition, value = line.split(" ", 1)
         found[int(partition)].append(value)

@@ -10,6 +10,7 @@ from wire import ADD_PARTITIONS_TO_TXN, FIND_COORDINATOR, INIT_PRODUCER_ID, PROD
 TRANSACTIONAL = 0x10  # among a batch's attributes
 RETRIABLE = (14, 15, 16, 51)  # the coordinator is loading, unavailable, elsewhere or busy
 AN_HOUR_MS = 3_600_000
+LONGEST_TIMEOUT_MS = 900_000  # the default of transaction.max.timeout.ms, so that no transaction expires during a test
 
 
 def repeat(request, seconds=WAIT_SECONDS):
@@ -23,7 +24,7 @@ class Producer:
     def __init__(self, bootstrap):
         self.client = Client(bootstrap)
 
-    def own(self, id_, timeout_ms=60_000):
+    def own(self, id_, timeout_ms=LONGEST_TIMEOUT_MS):
         """Initializes a transactional ID, and returns its producer ID and epoch."""
         def find():
             response = self.client.call(FIND_COORDINATOR, 1, string(id_) + b"\1")
@@ -56,7 +57,7 @@ class Producer:
         assert code == 0, code
         return offset
 
-    def leave_open(self, id_, topic, partition=0, timeout_ms=60_000):
+    def leave_open(self, id_, topic, partition=0, timeout_ms=LONGEST_TIMEOUT_MS):
         """(producer ID, epoch, offset) of a transaction that its coordinator knows."""
         owner = self.own(id_, timeout_ms)
         self.add(id_, owner, topic, partition)

@@ -17,10 +17,10 @@ def metrics(node):
     return found
 
 
-def metric(node, name):
+def metric(node, name, seconds=WAIT_SECONDS):
     """A metric without labels. None if the node does not respond, or does not have it."""
     try:
-        with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=5) as response:
+        with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=seconds) as response:
             text = response.read().decode()
     except (OSError, http.client.HTTPException):  # the node may be killed during its response
         return None
@@ -29,7 +29,8 @@ def metric(node, name):
 
 
 def is_active(node):
-    return metric(node, "kafka_controller_kafkacontroller_activecontrollercount") == 1
+    """The limit is short, so that a paused node does not block the search for the active controller."""
+    return metric(node, "kafka_controller_kafkacontroller_activecontrollercount", seconds=5) == 1
 
 
 def active_of(nodes):

@@ -9,6 +9,8 @@ from wire import CREATE_TOPICS, METADATA, Client, array, string
 
 Partition = collections.namedtuple("Partition", "leader replicas isr")
 UNKNOWN = Partition(None, [], [])
+# A setting for tests that expect certain leaders. A stalled broker is fenced after a ninth of this time instead of 1 s.
+STABLE_LEADERS = {"broker_session_timeout_ms": WAIT_SECONDS * 1000 // 2}
 
 
 def partitions_at(node, topic):

@@ -6,6 +6,7 @@ to each partition every 50 ms, with acks=all. A consumer reads every partition f
 `record` and the fields of a Record. A producer also reads KEY=VALUE lines from the variable STEADY_PROPERTIES."""
 import collections
 import itertools
+import os
 import pathlib
 import statistics
 import subprocess
@@ -27,11 +28,13 @@ Record = collections.namedtuple("Record", "partition offset value began ended")
 class SteadyClient:
     """As a context manager it kills the process at the end."""
 
-    def __init__(self, library, role, bootstrap, topic, partitions, program=None):
+    def __init__(self, library, role, bootstrap, topic, partitions, program=None, properties=None):
         self.library, self.topic, self.partitions = library, topic, partitions
         self.records, self.errors = [], []
+        lines = "\n".join(f"{key}={value}" for key, value in (properties or {}).items())
+        environment = os.environ | {"STEADY_PROPERTIES": lines} if lines else None
         self.process = subprocess.Popen([*(program or PROGRAMS[library]), role, bootstrap, topic, str(partitions)], text=True,
-                                        errors="replace", stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+                                        errors="replace", stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()
 
@@ -72,8 +75,8 @@ class SteadyConsumer(SteadyClient):
 
 
 class SteadyProducer(SteadyClient):
-    def __init__(self, library, bootstrap, topic, partitions, program=None):
-        super().__init__(library, "produce", bootstrap, topic, partitions, program)
+    def __init__(self, library, bootstrap, topic, partitions, program=None, properties=None):
+        super().__init__(library, "produce", bootstrap, topic, partitions, program, properties)
 
     def has_written(self, since, count=1):
         """Whether each partition has acknowledged `count` records that were sent after this time."""

@@ -2,7 +2,7 @@
 """Raw requests of a transactional producer (transaction.version 2) and of consumers. Errors are returned, not retried."""
 import struct
 
-from left_open import TRANSACTIONAL, Producer
+from left_open import LONGEST_TIMEOUT_MS, TRANSACTIONAL, Producer
 from wire import (
     END_TXN,
     FETCH,
@@ -10,6 +10,7 @@ from wire import (
     LIST_OFFSETS,
     OFFSET_FETCH,
     PRODUCE,
+    REQUEST_TIMEOUT_MS,
     TXN_OFFSET_COMMIT,
     WRITE_TXN_MARKERS,
     array,
@@ -32,7 +33,7 @@ def coordinator_of(client, name, kind):
 class Owner:
     """The producer of a transactional ID. It tracks its sequences, and adopts the epoch of each EndTxn response."""
 
-    def __init__(self, bootstrap, id_, timeout_ms=60_000):
+    def __init__(self, bootstrap, id_, timeout_ms=LONGEST_TIMEOUT_MS):
         producer = Producer(bootstrap)
         self.id, self.client, self.sequences = id_, producer.client, {}
         self.producer, self.epoch = producer.own(id_, timeout_ms)
@@ -42,7 +43,7 @@ class Owner:
         self.sequences[topic, partition] = sequence + len(values)
         batch = record_batch(values, timestamp, (self.producer, self.epoch, sequence), attributes)
         one = compact(topic) + compact_array([struct.pack(">i", partition) + compact(batch) + b"\0"]) + b"\0"
-        return compact(self.id) + struct.pack(">hi", -1, 10000) + compact_array([one]) + b"\0"
+        return compact(self.id) + struct.pack(">hi", -1, REQUEST_TIMEOUT_MS) + compact_array([one]) + b"\0"
 
     @staticmethod
     def produce_answer(response):

@@ -22,6 +22,7 @@ LEAVE_GROUP, LIST_GROUPS, DELETE_GROUPS, OFFSET_DELETE, CONSUMER_GROUP_HEARTBEAT
 BROKER_REGISTRATION, BROKER_HEARTBEAT = 62, 63
 SHARE_AND_STREAMS = (76, 77, 78, 79, 88, 89, 90, 91, 92, 93)
 NOT_LEADER_OR_FOLLOWER, STORAGE_ERROR = 6, 56
+REQUEST_TIMEOUT_MS = WAIT_SECONDS * 1000 // 2  # the broker reports its timeout before that of the connection expires
 GZIP = 1  # among a batch's attributes
 FIRST_FLEXIBLE = {PRODUCE: 9, FETCH: 12, LIST_OFFSETS: 6, METADATA: 9, API_VERSIONS: 3, CREATE_TOPICS: 5,
                   DELETE_TOPICS: 4, INIT_PRODUCER_ID: 2, OFFSET_COMMIT: 8, OFFSET_FETCH: 6, FIND_COORDINATOR: 3,
@@ -253,7 +254,7 @@ class Client:
         body += struct.pack(">i", len(configs))
         for key, value in configs.items():
             body += string(key.replace("_", ".")) + string(str(value))
-        answer = self.call(CREATE_TOPICS, 2, body + struct.pack(">ib", 10000, 0))
+        answer = self.call(CREATE_TOPICS, 2, body + struct.pack(">ib", REQUEST_TIMEOUT_MS, 0))
         answer.take(8), answer.string()
         return answer.number("h")
 
@@ -274,7 +275,7 @@ class Client:
             found[index] = (leader, isr)
         return found
 
-    def produce_body(self, topic, partition, batch, acks=-1, timeout=10000):
+    def produce_body(self, topic, partition, batch, acks=-1, timeout=REQUEST_TIMEOUT_MS):
         return (string(None) + struct.pack(">hii", acks, timeout, 1) + string(topic) +
                 struct.pack(">iii", 1, partition, len(batch)) + batch)
 
