@@ -326,8 +326,8 @@ def test_health_waits_for_a_node_that_starts_later(node):
     with socket.socket() as nobody:
         nobody.bind(("127.0.0.1", node.port))
         nobody.listen()
-        asked = subprocess.Popen([CAIRN, "-b", node.bootstrap, "cluster", "health", "--wait", "60"], stdout=subprocess.PIPE,
-                                 text=True)
+        asked = subprocess.Popen([CAIRN, "-b", node.bootstrap, "cluster", "health", "--wait", str(WAIT_SECONDS)],
+                                 stdout=subprocess.PIPE, text=True)
         nobody.accept()[0].close()  # it has asked once, in vain
     node.start()
     said, _ = asked.communicate(timeout=WAIT_SECONDS)

@@ -5,6 +5,7 @@ import shutil
 import pytest
 
 from disk_cluster import TOPIC, DiskNode, disk_cluster
+from replica_placement import STABLE_LEADERS
 from waiting import wait_for_records, wait_until
 
 pytestmark = pytest.mark.seconds(15)
@@ -42,7 +43,7 @@ def test_running_brokers_keep_the_replicas_that_rescued_metadata_lacks() -> None
 
 
 def test_a_replica_without_its_first_segments_gets_them_back_before_it_leads() -> None:
-    with disk_cluster(log_retention_ms=-1) as cluster:
+    with disk_cluster(log_retention_ms=-1, **STABLE_LEADERS) as cluster:
         victim = cluster.plain_broker()
         cluster.create(places=[[node.id for node in (victim, *cluster.others(victim))]], segment_index_bytes=40, index_interval_bytes=1)
         written = cluster.write_values([f"value-{number}" for number in range(30)])

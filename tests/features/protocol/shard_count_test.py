@@ -304,12 +304,13 @@ def test_requests_for_partitions_get_the_same_responses(node):
     flexible = compact_array([compact(topic) + compact_array(ints(SHUFFLED)) + b"\0" for topic in topics])
     markers = [struct.pack(">qh?", producer, 0, False) + flexible + bytes(5) for producer in (9000, 8000)]
     requests = [
-        (wire.PRODUCE, 8, string(None) + struct.pack(">hi", -1, 10000) +
+        (wire.PRODUCE, 8, string(None) + struct.pack(">hi", -1, wire.REQUEST_TIMEOUT_MS) +
          by_topic(topics, lambda index: struct.pack(">i", index) + data(batch_of(100)))),
         (wire.LIST_OFFSETS, 5, struct.pack(">ib", -1, 0) + by_topic(topics, lambda index: struct.pack(">iiq", index, -1, -1))),
         (wire.OFFSET_FOR_LEADER_EPOCH, 3, struct.pack(">i", -1) + by_topic(topics, lambda index: struct.pack(">iii", index, -1, 0))),
         (wire.DESCRIBE_PRODUCERS, 0, flexible + b"\0"),
-        (wire.DELETE_RECORDS, 1, by_topic(topics, lambda index: struct.pack(">iq", index, 1)) + struct.pack(">i", 10000)),
+        (wire.DELETE_RECORDS, 1, by_topic(topics, lambda index: struct.pack(">iq", index, 1)) +
+         struct.pack(">i", wire.REQUEST_TIMEOUT_MS)),
         (ALTER_REPLICA_LOG_DIRS, 1, array([string(str(node.directory / "data")) +
                                            by_topic(topics, lambda index: struct.pack(">i", index))])),
         (wire.WRITE_TXN_MARKERS, 1, compact_array(markers) + b"\0"),
@@ -384,7 +385,7 @@ def throttle_times(node):
     assert client.create_topic("after-the-quota") == 0  # metadata is applied in order
     wait_until(lambda: client.latest_offset("after-the-quota") == 0, "the quota")
     batches = array([struct.pack(">i", index) + data(batch_of(RATE // 2)) for index in range(8)])
-    body = string(None) + struct.pack(">hi", -1, 10000) + array([string("throttled") + batches])
+    body = string(None) + struct.pack(">hi", -1, wire.REQUEST_TIMEOUT_MS) + array([string("throttled") + batches])
     produced = struct.unpack(">i", client.call(wire.PRODUCE, 8, body, "slow").data[-4:])[0]
     client = Client(node.bootstrap)
     fill(client, "after-the-quota", [0], 4 * RATE)

@@ -6,7 +6,7 @@ import struct
 import pytest
 
 from waiting import wait_until
-from wire import GZIP, LIST_OFFSETS, PRODUCE, Client, array, record_batch, string
+from wire import GZIP, LIST_OFFSETS, PRODUCE, REQUEST_TIMEOUT_MS, Client, array, record_batch, string
 
 PARTITIONS, ROUNDS = 6, 8
 
@@ -48,7 +48,7 @@ def test_a_produce_for_one_shard_stays_behind_one_for_all(node):
     """Whichever shard has the connection, one of the small requests is for that shard alone."""
     slow, fast = slow_and_fast()
     partitions = array([struct.pack(">ii", index, len(slow)) + slow for index in range(PARTITIONS)])
-    for_all = string(None) + struct.pack(">hi", -1, 10000) + array([string("t") + partitions])
+    for_all = string(None) + struct.pack(">hi", -1, REQUEST_TIMEOUT_MS) + array([string("t") + partitions])
     client = with_topic(node)
     for turn in range(ROUNDS):
         client.send(PRODUCE, 3, for_all)

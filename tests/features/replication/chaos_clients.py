@@ -13,6 +13,7 @@ import confluent_kafka
 
 import kafka_process
 from committed_offsets import assign_at_committed
+from waiting import WAIT_SECONDS
 
 NATIVE = {"reconnect.backoff.ms": 20, "reconnect.backoff.max.ms": 200, "retry.backoff.ms": 50,
           "socket.timeout.ms": 6000, "topic.metadata.refresh.interval.ms": 3000,
@@ -125,7 +126,7 @@ class Jvm(threading.Thread):
             self.process.wait(DELIVERY_MS / 1000 + 10)
         finally:
             self.process.kill()
-        self.join(10)
+        self.join(WAIT_SECONDS)
 
     def kill(self):
         self.process.kill()
@@ -199,7 +200,7 @@ class NativeMember(Member, threading.Thread):
 
     def end(self):
         self.ending = True
-        self.join(60)
+        self.join(WAIT_SECONDS)
 
     def kill(self):
         self.ending = True

@@ -12,7 +12,7 @@ from replica_placement import create
 from waiting import WAIT_SECONDS, wait_until
 from wire import API_VERSIONS, METADATA, Client, array, compact
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(size=3, broker_session_timeout_ms=300_000)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(size=3, broker_session_timeout_ms=10 * WAIT_SECONDS * 1000)]
 
 
 def brokers_listed_for(software, node):

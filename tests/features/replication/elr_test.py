@@ -11,13 +11,13 @@ from clusters import temporary_folder
 from kafka_process import Toolbox
 from needs import need_jars
 from node_metrics import metric
-from replica_placement import create, partition
+from replica_placement import STABLE_LEADERS, create, partition
 from waiting import wait_until
 
 ELR = "eligible.leader.replicas.version"
 UNCLEAN = "kafka_controller_controllerstats_uncleanleaderelections_total"
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(size=3), pytest.mark.seconds(15)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(size=3, **STABLE_LEADERS), pytest.mark.seconds(15)]
 
 
 @pytest.fixture(scope="module")

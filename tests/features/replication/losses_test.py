@@ -9,7 +9,7 @@ import pytest
 
 from cairn_process import start_all
 from command_line import Cli
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = pytest.mark.cluster(size=3)
 
@@ -17,11 +17,12 @@ RECORDS = 300
 
 
 def produce(node, topic):
-    Cli(node.bootstrap)("produce", topic, "--key-separator", ":", stdin="".join(f"k{i}:{i}\n" for i in range(RECORDS)))
+    lines = "".join(f"k{i}:{i}\n" for i in range(RECORDS))
+    Cli(node.bootstrap, "--timeout", WAIT_SECONDS)("produce", topic, "--key-separator", ":", stdin=lines)
 
 
 def count(node, topic):
-    return len(Cli(node.bootstrap)("consume", topic, "--exit").split())
+    return len(Cli(node.bootstrap, "--timeout", WAIT_SECONDS)("consume", topic, "--exit").split())
 
 
 def partitions(node, topic):

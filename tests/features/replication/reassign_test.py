@@ -20,7 +20,7 @@ from kafka_process import Toolbox
 from needs import need_jars
 from node_metrics import metric
 from numbered_clients import GROUP_PARTITIONS, Consumer, Producer, check_records, client_settings, partition_for
-from replica_placement import create, partition, partitions
+from replica_placement import STABLE_LEADERS, create, partition, partitions
 from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(30)]
@@ -126,8 +126,7 @@ def scenario(cluster):
 @pytest.fixture(scope="module")
 def shared_scene():
     need_jars()
-    # The steps expect certain leaders. With this session timeout, a stalled broker is fenced after 5 s instead of 1 s.
-    with temporary_cluster(**SETTINGS, broker_session_timeout_ms=45_000) as cluster, scenario(cluster) as started:
+    with temporary_cluster(**SETTINGS, **STABLE_LEADERS) as cluster, scenario(cluster) as started:
         yield started
 
 
@@ -178,7 +177,7 @@ def test_coordinator_moves(scene):
 def test_throttled(scene):
     """A copy under way at a rate that hardly moves it; a second one is refused; then a higher rate."""
     cluster, tools = scene.cluster, scene.tools
-    before, goal, rate = {1: PLACES[1]}, {1: [1, 2]}, 100_000
+    before, goal, rate = {1: PLACES[1]}, {1: [1, 2]}, 10_000
     began = time.monotonic()
     limits = tools.execute(before, goal, "--throttle", rate)
     assert limits == [f"The inter-broker throttle limit was set to {rate} B/s"], limits

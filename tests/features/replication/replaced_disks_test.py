@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from command_line import Cli
-from waiting import TimedOut
+from waiting import WAIT_SECONDS, TimedOut
 
 RECORDS = "".join(f"{i}\n" for i in range(100))
 
@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.cluster(size=3, controller_quorum_fetch_timeout_ms=150
 
 
 def use(node, topic):
-    cairn = Cli(node.bootstrap)
+    cairn = Cli(node.bootstrap, "--timeout", WAIT_SECONDS)
     cairn("topic", "create", topic, "--partitions", "3")
     cairn("produce", topic, stdin=RECORDS)
 
@@ -28,14 +28,14 @@ def test_two_disks_are_replaced_in_turn(cluster):
         shutil.rmtree(lost.directory / "data")
         lost.start()
         cairn = Cli(other.bootstrap)
-        health = cairn.attempt("cluster", "health", "--wait", "60")
+        health = cairn.attempt("cluster", "health", "--wait", WAIT_SECONDS, seconds=2 * WAIT_SECONDS)
         if health.returncode == 1:
-            raise TimedOut(f"not healthy 60 s after the replacement:\n{health.stdout}{health.stderr}")
+            raise TimedOut(f"not healthy {WAIT_SECONDS} s after the replacement:\n{health.stdout}{health.stderr}")
         assert health.returncode == 0, health
         assert "voters 3  observers 0" in cairn("cluster", "quorum")
         use(lost, f"after-{lost.directory.name}")
     third.kill()
-    Cli(first.bootstrap)("topic", "create", "without-the-last-old-disk", "--replicas", "1")
+    Cli(first.bootstrap, "--timeout", WAIT_SECONDS)("topic", "create", "without-the-last-old-disk", "--replicas", "1")
     for topic in ("before", "after-1", "after-2"):
-        assert len(Cli(second.bootstrap)("consume", topic, "--exit").split()) == 100, topic
+        assert len(Cli(second.bootstrap, "--timeout", WAIT_SECONDS)("consume", topic, "--exit").split()) == 100, topic
     third.start()

@@ -8,15 +8,15 @@ import urllib.request
 
 import pytest
 
+from replica_placement import STABLE_LEADERS
 from waiting import WAIT_SECONDS, wait_for_records, wait_until
-from wire import API_VERSIONS, CREATE_TOPICS, PRODUCE, Client, array, record_batch, string
+from wire import API_VERSIONS, CREATE_TOPICS, PRODUCE, REQUEST_TIMEOUT_MS, Client, array, record_batch, string
 
 SHARDS, LIMIT = 16, 24  # the limit also applies to the controllers' listener
 RESERVE = 2 * 7 * SHARDS  # for two other brokers at one address
 BROKERS, CLIENTS = "127.0.0.1", "127.0.0.2"
 
-# Broker 1 must remain the leader. With this session timeout, a stalled broker is fenced after 5 s instead of 1 s.
-pytestmark = pytest.mark.cluster(size=3, cairn_data_shards=SHARDS, broker_session_timeout_ms=45_000)
+pytestmark = pytest.mark.cluster(size=3, cairn_data_shards=SHARDS, **STABLE_LEADERS)
 
 
 def served(node, source, attempts):
@@ -36,11 +36,11 @@ def replicate(client):
     """Writes to a partition on each shard of broker 1. All three replicas must acknowledge."""
     assignments = array([struct.pack(">iiiii", index, 3, 1, 2, 3) for index in range(SHARDS)])
     topic = string("t") + struct.pack(">ih", -1, -1) + assignments + array([string("min.insync.replicas") + string("3")])
-    response = client.call(CREATE_TOPICS, 2, array([topic]) + struct.pack(">ib", 10000, 0))
+    response = client.call(CREATE_TOPICS, 2, array([topic]) + struct.pack(">ib", REQUEST_TIMEOUT_MS, 0))
     response.take(8), response.string()
     assert response.number("h") == 0
     for index in range(SHARDS):
-        body = client.produce_body("t", index, record_batch([b"x"]), timeout=2000)
+        body = client.produce_body("t", index, record_batch([b"x"]))
         wait_for_records(lambda produce=body: client.produce_answer(client.call(PRODUCE, 3, produce))[0] == 0,
                          f"replication of partition {index}")
 
@@ -78,6 +78,6 @@ def test_idle_connections_close_while_settings_change(cluster, cli):
 
     def are_closed():
         cli("config", "set", "broker", "default", f"follower.replication.throttled.rate={next(rates)}")
-        time.sleep(0.5)
+        time.sleep(0.5)  # paces the changes
         return connections(leader) < 3 * SHARDS
     wait_until(are_closed, "the close of idle replication connections")

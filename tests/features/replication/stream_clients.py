@@ -52,7 +52,7 @@ class Program(threading.Thread):
     def kill(self):
         self.process.kill()
         self.process.wait()
-        self.join(10)
+        self.join(WAIT_SECONDS)
 
 
 class Fed(Producer, Program):
@@ -82,7 +82,7 @@ class Fed(Producer, Program):
     def end(self):
         """Without a word on single records: what was sent was acknowledged, somewhere, if it ended well."""
         self.ending.set()
-        self.feeder.join(10)
+        self.feeder.join(WAIT_SECONDS)
         self.close_input()
         assert self.process.wait(WAIT_SECONDS) == 0, self.last_words()
         complaints = [line for line in self.log.read_bytes().splitlines() if re.search(self.complaint, line)]

@@ -108,7 +108,7 @@ def write_one_of_each(node):
     for i in range(30):
         assert client.produce("plain", 0, wire.record_batch([b"%02d" % i * 50000]))[0] == 0
         assert client.produce("trimmed", 0, wire.record_batch([b"%d" % i]))[0] == 0
-    trim = wire.array([wire.string("trimmed") + wire.array([struct.pack(">iq", 0, 7)])]) + struct.pack(">i", 10000)
+    trim = wire.array([wire.string("trimmed") + wire.array([struct.pack(">iq", 0, 7)])]) + struct.pack(">i", wire.REQUEST_TIMEOUT_MS)
     client.call(wire.DELETE_RECORDS, 1, trim)
     for i in range(20):  # the metadata log grows, and takes snapshots
         assert client.create_topic(f"empty-{i}", 10) == 0

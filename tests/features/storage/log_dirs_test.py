@@ -123,7 +123,7 @@ def test_moves_while_a_producer_goes_on(tool, node):
     places = described(tool, node, "moves")
     assert sorted(places[str(a)]) == [0] and sorted(places[str(b)]) == [1, 2, 3], places
     text = kafka_process.tool("console-consumer", "--bootstrap-server", node.bootstrap, "--topic", "moves", "--from-beginning",
-                              "--max-messages", RECORDS, "--timeout-ms", 60_000)
+                              "--max-messages", RECORDS, "--timeout-ms", WAIT_SECONDS * 1000)
     assert len(text.splitlines()) >= RECORDS
     wait_until(lambda: assigned_directories(tool, node, "moves") ==
                {0: directory_id(a), 1: directory_id(b), 2: directory_id(b), 3: directory_id(b)},

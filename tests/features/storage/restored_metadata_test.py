@@ -11,7 +11,7 @@ import pytest
 
 import wire
 from cairn_process import CAIRN, run
-from waiting import WAIT_SECONDS, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = pytest.mark.seconds(20)
 
@@ -40,7 +40,7 @@ def produce(node, value, topic="orders"):
 
     [producer] = wait_until(init, "a producer ID")
     batch = wire.record_batch([value], producer=(producer, 0, 0))
-    wait_until(lambda: client.produce(topic, 0, batch)[0] == 0, f"an acknowledgement of {value}")
+    wait_for_records(lambda: client.produce(topic, 0, batch)[0] == 0, f"an acknowledgement of {value}")
     client.close()
     return producer
 

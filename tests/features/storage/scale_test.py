@@ -10,7 +10,7 @@ import pytest
 
 from log_files import check_with_kafka
 from waiting import WAIT_SECONDS, wait_for_records, wait_until
-from wire import CREATE_TOPICS, NOT_LEADER_OR_FOLLOWER, PRODUCE, Client, array, data, record_batch, records, string
+from wire import CREATE_TOPICS, NOT_LEADER_OR_FOLLOWER, PRODUCE, REQUEST_TIMEOUT_MS, Client, array, data, record_batch, records, string
 
 PER_TOPIC = 1_000
 WRITTEN = 2_000  # partitions that get a record each
@@ -27,7 +27,7 @@ def create_topics(client, names, partitions):
     body = struct.pack(">i", len(names))
     for name in names:
         body += string(name) + struct.pack(">ihii", partitions, 1, 0, 0)
-    answer = client.call(CREATE_TOPICS, 2, body + struct.pack(">ib", 60_000, 0))
+    answer = client.call(CREATE_TOPICS, 2, body + struct.pack(">ib", REQUEST_TIMEOUT_MS, 0))
     answer.take(4)
     results = []
     for _ in range(answer.number("i")):
@@ -58,7 +58,7 @@ def write_to_each(node):
     for topic, partition, value in written():
         topics.setdefault(topic, []).append(struct.pack(">i", partition) + data(record_batch([value])))
     for topic, batches in topics.items():
-        request = string(None) + struct.pack(">hi", 1, 60_000) + array([string(topic) + array(batches)])
+        request = string(None) + struct.pack(">hi", 1, REQUEST_TIMEOUT_MS) + array([string(topic) + array(batches)])
         answer = client.call(PRODUCE, 3, request)
         answer.take(4), answer.string()
         for _, code, offset, _ in struct.iter_unpack(">ihqq", answer.take(22 * answer.number("i"))):

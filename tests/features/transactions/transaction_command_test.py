@@ -7,7 +7,7 @@ from left_open import Producer
 from waiting import wait_for_records
 from wire import record_batch
 
-pytestmark = pytest.mark.cluster(transaction_partition_verification_enable="false",
+pytestmark = pytest.mark.cluster(transaction_partition_verification_enable="false", cairn_hanging_transactions_end="false",
                                  transaction_state_log_replication_factor=1, transaction_state_log_min_isr=1)
 FORGOTTEN = 4711  # a producer ID that no coordinator has issued
 

@@ -82,7 +82,7 @@ def test_foreign_clients_copy_exactly_once_while_they_and_the_nodes_are_killed(c
     chance = random.Random(SEED)
     topics = [NewTopic(name, PARTITIONS, 3) for name in ("in", *(f"of-{group}" for group in GROUPS))]
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap})
-    for created in admin.create_topics(topics).values():
+    for created in admin.create_topics(topics, operation_timeout=WAIT_SECONDS, request_timeout=WAIT_SECONDS).values():
         created.result()
     producer = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, "linger.ms": 5, "log_level": 0})
     copiers = [Copier(kind, cluster.directory, cluster.bootstrap, "in", f"of-{group}", group, f"{group}-{number}")

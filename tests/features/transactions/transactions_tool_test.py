@@ -34,7 +34,7 @@ QUERIES = {
     **dict.fromkeys(("find-hanging", "abort --topic t --partition 0", "describe", "abort --topic t --partition 0 --start-offset 77",
                      "bogus"), "")}
 
-pytestmark = pytest.mark.cluster(**SETTINGS)
+pytestmark = pytest.mark.cluster(**SETTINGS, cairn_hanging_transactions_end="false")
 
 
 def normalize(text, producer_id):
