@@ -164,13 +164,25 @@ Task<Result<>> Archive::create_folder() {
 
 // ---- points ----
 
+/// A listing is empty by mistake if a writer and `prune` replace all points meanwhile.
 Task<Result<>> Archive::list_points() {
-  CO_TRY(const auto listed, co_await list(history() + "points/"));
+  CO_TRY(auto listed, co_await list(history() + "points/"));
+  if (listed.empty()) {
+    CO_TRY(listed, co_await list(history() + "points/"));
+  }
   points_.clear();
   for (const remote::ListedObject& object : listed) {
     if (const auto number = point_number(object.key)) points_[*number] = object;
   }
   co_return Result<>();
+}
+
+Task<Result<bool>> Archive::have_points_changed(Points before) {
+  CO_TRY(co_await list_points());
+  if (points_.empty() || before.empty()) co_return false;
+  const auto is_same = [](const auto& one, const auto& other) { return one.first == other.first; };
+  co_return !std::equal(before.begin(), before.end(), points_.begin(),
+                        points_.upper_bound(before.rbegin()->first), is_same);
 }
 
 Task<Result<StoredPoint>> Archive::read_point(std::uint64_t number) {
@@ -286,7 +298,23 @@ Task<Result<>> Archive::remove_point(std::uint64_t number) {
 
 // ---- packs ----
 
+/// A listing is no snapshot: it can lack both names of a pack that `prune` replaces meanwhile. The
+/// other listing has one of them.
 Task<Result<std::vector<ListedPack>>> Archive::list_packs() {
+  CO_TRY(const std::vector<ListedPack> first, co_await list_packs_once());
+  CO_TRY(const std::vector<ListedPack> second, co_await list_packs_once());
+  const auto identity = [](const ListedPack& pack) {
+    return std::pair(pack.name.number, pack.name.session);
+  };
+  std::vector<ListedPack> missed, packs;
+  for (const ListedPack& pack : first) {
+    if (!std::ranges::binary_search(second, identity(pack), {}, identity)) missed.push_back(pack);
+  }
+  std::ranges::merge(second, missed, std::back_inserter(packs), {}, identity, identity);
+  co_return packs;
+}
+
+Task<Result<std::vector<ListedPack>>> Archive::list_packs_once() {
   CO_TRY(const auto listed, co_await list(history() + "packs/"));
   std::vector<ListedPack> packs;
   for (const remote::ListedObject& object : listed) {
@@ -294,8 +322,10 @@ Task<Result<std::vector<ListedPack>>> Archive::list_packs() {
       packs.push_back({*name, object.size});
     if (as_of_) pack_versions_[object.key] = object.version;
   }
+  // Two runs of `prune` can write one generation twice. All later runs must keep the same of them.
   std::ranges::sort(packs, {}, [](const ListedPack& pack) {
-    return std::tuple(pack.name.number, pack.name.session, pack.name.generation);
+    const backup::PackName& name = pack.name;
+    return std::tuple(name.number, name.session, name.generation, name.contents_bytes);
   });
   co_return packs;
 }

@@ -18,7 +18,7 @@ class Pruner {
 
   /// Points go first, so that no point is left without its packs.
   Task<Result<Pruned>> run() {
-    CO_TRY(const backup::Pruning pruning, co_await plan());
+    CO_TRY(const backup::Pruning pruning, co_await plan_for_current_points());
     CO_TRY(co_await remove_points(pruning));
     CO_TRY(const std::vector<ListedPack> packs, co_await archive_.list_packs());
     std::vector<ListedPack> doomed, examined;
@@ -55,6 +55,17 @@ class Pruner {
   /// A pack that was listed and is missing now was taken by another `prune`.
   void note_problem(const Error& error) {
     if (!runtime::is_not_found(error)) result_.problems.emplace_back(error.message());
+  }
+
+  /// Another `prune` may delete the points that a plan reads.
+  Task<Result<backup::Pruning>> plan_for_current_points() {
+    for (;;) {
+      Archive::Points listed = archive_.points();
+      Result<backup::Pruning> pruning = co_await plan();
+      if (pruning) co_return pruning;
+      CO_TRY(const bool have_changed, co_await archive_.have_points_changed(std::move(listed)));
+      if (!have_changed) co_return pruning;
+    }
   }
 
   /// A damaged point that it needs stops it, because missing information never allows a deletion.

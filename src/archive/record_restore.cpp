@@ -14,8 +14,6 @@ namespace {
 /// One group of packs is downloaded while the previous one is imported.
 constexpr std::uint64_t group_bytes = std::uint64_t{24} << 20,
                         largest_range = std::uint64_t{8} << 20;
-/// `prune` may replace a pack between a listing and its download.
-constexpr int most_listings = 3;
 
 }  // namespace
 
@@ -41,21 +39,25 @@ RecordRestore::Job* RecordRestore::job_of(const Extent& extent) {
 
 // ---- the proof ----
 
-Task<Result<>> RecordRestore::list_packs() {
+Task<Result<bool>> RecordRestore::list_packs() {
   CO_TRY(const std::vector<ListedPack> listed, co_await archive_.list_packs());
-  packs_ = backup::packs_of(listed, point_.state.sessions, point_.header.next_pack);
-  co_return Result<>();
+  const auto before = std::exchange(
+      packs_, backup::packs_of(listed, point_.state.sessions, point_.header.next_pack));
+  const auto name_of = [](const auto& row) { return row.second.name; };
+  co_return !std::ranges::equal(before, packs_, {}, name_of, name_of);
 }
 
 Task<Result<>> RecordRestore::check() {
-  for (int listing = 1;; ++listing) {
+  CO_TRY(co_await list_packs());
+  for (;;) {
     const Result<> checked = co_await check_once();
-    if (checked || !is_damage(checked.error()) || listing == most_listings) co_return checked;
+    if (checked || !is_damage(checked.error())) co_return checked;
+    CO_TRY(const bool have_changed, co_await list_packs());
+    if (!have_changed) co_return checked;
   }
 }
 
 Task<Result<>> RecordRestore::check_once() {
-  CO_TRY(co_await list_packs());
   std::uint64_t first = UINT64_MAX, next = 0;
   for (Job& job : jobs_) {
     job.coverage = {};
@@ -171,11 +173,11 @@ Task<> RecordRestore::prefetch(std::size_t first, Result<std::vector<Range>>& ra
 }
 
 Task<Result<std::vector<RecordRestore::Range>>> RecordRestore::download(std::size_t first) {
-  for (int listing = 1;; ++listing) {
+  for (;;) {
     auto ranges = co_await download_once(first);
-    if (ranges || !runtime::is_not_found(ranges.error()) || listing == most_listings)
-      co_return ranges;
-    CO_TRY(co_await list_packs());
+    if (ranges || !runtime::is_not_found(ranges.error())) co_return ranges;
+    CO_TRY(const bool have_changed, co_await list_packs());
+    if (!have_changed) co_return ranges;
   }
 }
 

@@ -38,7 +38,8 @@ class RecordRestore {
   };
 
   Job* job_of(const backup::Extent& extent);
-  runtime::Task<Result<>> list_packs();
+  /// Whether the packs have changed, as they do while `prune` replaces them.
+  runtime::Task<Result<bool>> list_packs();
   runtime::Task<Result<>> check_once();
   runtime::Task<Result<std::vector<Range>>> download(std::size_t first);
   runtime::Task<Result<std::vector<Range>>> download_once(std::size_t first);

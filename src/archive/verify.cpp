@@ -17,7 +17,8 @@ class Verifier {
   Verifier(Archive& archive, VerifyDepth depth, OnProgress on_progress)
       : archive_(archive), depth_(depth), on_progress_(std::move(on_progress)) {}
 
-  Task<Result<Verification>> run() {
+  /// Nothing if the points have changed so much that the verification must begin again.
+  Task<Result<std::optional<Verification>>> run() {
     CO_TRY(newest_, co_await archive_.load_newest_intact());
     for (const auto& [copy, loss] : newest_.state.losses)
       result_.notes.push_back(backup::describe(loss));
@@ -26,12 +27,13 @@ class Verifier {
     for (const Verification of_packs = result_;;) {
       CO_TRY(co_await check_points(numbers));
       if (result_.damaged_points == 0) co_return result_;
-      // A concurrent `prune` deletes the newest of its points first.
-      CO_TRY(co_await archive_.list_points());
+      CO_TRY(const bool have_changed, co_await archive_.have_points_changed(archive_.points()));
+      if (!have_changed) co_return result_;
+      // The packs are read again only if necessary. `prune` deletes none that a listed point needs.
       const auto is_gone = [this](std::uint64_t one) { return !archive_.points().contains(one); };
-      const auto last_gone = std::find_if(numbers.rbegin(), numbers.rend(), is_gone);
-      if (last_gone == numbers.rend() || last_gone == numbers.rbegin()) co_return result_;
-      numbers.erase(numbers.begin(), last_gone.base());
+      if (is_gone(newest_.header.number) || is_gone(numbers.back()) ||
+          std::erase_if(numbers, is_gone) == 0)
+        co_return std::nullopt;
       result_ = of_packs;
       point_ = {};
       explained_.clear();
@@ -78,7 +80,7 @@ class Verifier {
     const std::size_t at_once = depth_ == VerifyDepth::every_byte ? 2 : requests_at_once;
     const auto read = [this](const ListedPack& pack) { return read_pack(pack); };
     CO_TRY(co_await list_packs());
-    for (std::uint64_t next = 0, relisted_for = 0; packs_.lower_bound(next) != packs_.end();) {
+    for (std::uint64_t next = 0; packs_.lower_bound(next) != packs_.end();) {
       std::vector<ListedPack> some;
       for (auto row = packs_.lower_bound(next); row != packs_.end() && some.size() < at_once; ++row)
         some.push_back(row->second);
@@ -87,10 +89,10 @@ class Verifier {
       for (std::size_t i = 0; i < some.size(); ++i) {
         const Contents& one = contents[i];
         if (!one && !is_damage(one.error())) co_return std::unexpected(one.error());
-        if (!one && runtime::is_not_found(one.error()) && relisted_for != some[i].name.number) {
-          relisted_for = some[i].name.number;
+        if (!one && runtime::is_not_found(one.error())) {
           CO_TRY(co_await list_packs());
-          break;
+          const auto listed = packs_.find(some[i].name.number);
+          if (listed == packs_.end() || listed->second.name != some[i].name) break;
         }
         add_pack(some[i], one);
         next = some[i].name.number + 1;
@@ -183,8 +185,11 @@ class Verifier {
 }  // namespace
 
 Task<Result<Verification>> verify(Archive& archive, VerifyDepth depth, OnProgress on_progress) {
-  Verifier verifier(archive, depth, std::move(on_progress));
-  co_return co_await verifier.run();
+  for (;;) {
+    Verifier verifier(archive, depth, on_progress);
+    CO_TRY(std::optional<Verification> found, co_await verifier.run());
+    if (found) co_return *std::move(found);
+  }
 }
 
 }  // namespace cairn::archive

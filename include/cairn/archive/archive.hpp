@@ -40,6 +40,9 @@ class Archive {
   /// The same for a writer, whose history may be new.
   runtime::Task<Result<>> begin_history(std::string cluster_id);
   runtime::Task<Result<>> list_points();
+  /// Lists the points again. True if some remain, and they differ from `before` up to its newest.
+  /// An object that seemed to be missing may then have been deleted by a concurrent `prune`.
+  runtime::Task<Result<bool>> have_points_changed(Points before);
   /// The cluster's ID as it stands in the keys.
   const std::string& history_name() const { return history_name_; }
   const Points& points() const { return points_; }
@@ -59,6 +62,7 @@ class Archive {
   runtime::Task<Result<>> check_is_newest(std::uint64_t number);
   runtime::Task<Result<>> remove_point(std::uint64_t number);
 
+  /// Sorted by name. A concurrent `prune` may have replaced or deleted a listed pack.
   runtime::Task<Result<std::vector<backup::ListedPack>>> list_packs();
   runtime::Task<Result<std::vector<backup::Extent>>> read_contents(backup::ListedPack pack);
   /// In the order of the packs. Fails only if the store does.
@@ -75,6 +79,7 @@ class Archive {
   using Check = std::function<Result<>(BytesView)>;
 
   runtime::Task<Result<std::vector<remote::ListedObject>>> list(std::string folder);
+  runtime::Task<Result<std::vector<backup::ListedPack>>> list_packs_once();
   runtime::Task<Result<Bytes>> download(std::string key, remote::ObjectRange range, Check check);
   runtime::Task<Result<Bytes>> download_pack(backup::ListedPack pack, tiering::ByteRange range,
                                              Check check);

@@ -17,7 +17,7 @@ struct ListedHistory {
   backup::LastSeen oldest = {};
   std::int64_t points = 0;
   std::uint64_t bytes = 0;
-  bool is_newest_damaged = false;
+  bool is_newest_damaged = false, lacks_points = false;
   std::vector<backup::PointHeader> headers = {};  // only with --points
 };
 
@@ -42,12 +42,24 @@ runtime::Task<Result<ListedHistory>> read_history(archive::Archive& archive, boo
     left = left.subspan(read.size());
     for (const Result<backup::StoredPoint>& point : read) {
       if (!point && !archive::is_damage(point.error())) co_return std::unexpected(point.error());
+      history.lacks_points |= !point;
       if (point && history.oldest.point == 0)
         history.oldest = {point->header.number, point->header.time};
       if (point && with_points) history.headers.push_back(point->header);
     }
   }
   co_return history;
+}
+
+/// A concurrent `prune` may delete points between their listing and their download.
+runtime::Task<Result<ListedHistory>> read_current_history(archive::Archive& archive,
+                                                          bool with_points) {
+  for (;;) {
+    CO_TRY(ListedHistory history, co_await read_history(archive, with_points));
+    if (!history.lacks_points && !history.is_newest_damaged) co_return history;
+    CO_TRY(const bool have_changed, co_await archive.have_points_changed(archive.points()));
+    if (!have_changed) co_return history;
+  }
 }
 
 std::vector<std::string> remarks_on(const ListedHistory& history) {
@@ -142,7 +154,7 @@ runtime::Task<int> list_backup(Session& session, Globals globals, BackupListArgu
   for (const std::string& cluster : *clusters) {
     const Result<> opened = co_await (*archive)->open_history(cluster);
     Result<ListedHistory> history = ListedHistory();
-    if (opened) history = co_await read_history(**archive, arguments.points);
+    if (opened) history = co_await read_current_history(**archive, arguments.points);
     if (!opened || !history) {
       code = report_backup(session, "list the backup", opened ? history.error() : opened.error());
     } else if (globals.json) {
