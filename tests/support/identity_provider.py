@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """An OAuth identity provider on loopback: tests/clients/python/provider.py as a child process."""
+import contextlib
+import http.server
 import importlib.util
 import json
 import ssl
 import subprocess
+import threading
+import time
 import urllib.parse
 import urllib.request
 
@@ -41,6 +45,25 @@ class Provider:
 
     def mint(self, algorithm="RS256", **claims):
         return self.get("/mint?" + urllib.parse.urlencode({"alg": algorithm, "claims": json.dumps(claims)}))
+
+    @contextlib.contextmanager
+    def issuing(self, seconds):
+        """Runs a token endpoint whose tokens have this lifetime. Yields a client's settings, and the list of issued tokens."""
+        mint, issued = self.mint, []
+
+        class Endpoint(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):  # noqa: N802
+                self.rfile.read(int(self.headers["Content-Length"]))
+                issued.append(mint(exp=int(time.time()) + seconds))
+                body = json.dumps({"access_token": issued[-1], "token_type": "Bearer", "expires_in": seconds})
+                self.wfile.write(f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\nConnection: close\r\n\r\n{body}".encode())
+
+        with http.server.HTTPServer(("127.0.0.1", 0), Endpoint) as server:
+            threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+            try:
+                yield self.login() | {"sasl.oauthbearer.token.endpoint.url": f"http://127.0.0.1:{server.server_port}/token"}, issued
+            finally:
+                server.shutdown()
 
     def login(self, client="alice", secret=SECRET, protocol="SASL_PLAINTEXT"):
         return {"security.protocol": protocol, "sasl.mechanism": "OAUTHBEARER", "sasl.oauthbearer.token.endpoint.url": f"{self.url}/token",

@@ -132,10 +132,10 @@ def carries_records_over_a_kill(cluster, properties):
     assert sorted(map(int, read)) == list(range(200)), len(read)
 
 
-def cairn_as(properties, bootstrap, *words, stdin=None):
-    """Runs `cairn` with this client.properties. Returns its exit code, standard output and standard error."""
-    done = subprocess.run([CAIRN, "--command-config", properties, "-b", bootstrap, "--timeout", "10",
-                           *map(str, words)], input=stdin, capture_output=True, text=True, timeout=WAIT_SECONDS)
+def cairn_as(properties, bootstrap, *words, stdin=None, seconds=WAIT_SECONDS):
+    """Runs `cairn` with this client.properties. Returns its exit code, standard output and standard error. `seconds` is its --timeout."""
+    done = subprocess.run([CAIRN, "--command-config", properties, "-b", bootstrap, "--timeout", str(seconds),
+                           *map(str, words)], input=stdin, capture_output=True, text=True, timeout=seconds + WAIT_SECONDS)
     return done.returncode, done.stdout, done.stderr
 
 

@@ -7,6 +7,7 @@ import json
 import socket
 import struct
 import subprocess
+import time
 import urllib.error
 import urllib.request
 
@@ -16,7 +17,7 @@ from cairn_process import run
 from command_line import Cli
 from protection import ADMIN, PASSWORD, add_authorizer, cairn_as, client_settings, write_properties
 from transaction_wire import Owner, coordinator_of, write_markers
-from waiting import WAIT_SECONDS, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import (
     ADD_OFFSETS_TO_TXN,
     ADD_PARTITIONS_TO_TXN,
@@ -42,6 +43,7 @@ from wire import (
 
 TOPIC_DENIED, GROUP_DENIED, CLUSTER_DENIED, ID_DENIED = 29, 30, 31, 53
 INVALID_RECORD = 87
+COORDINATOR_LOADING = (14, 15, 16)
 TOPIC, BROKER = 2, 4
 
 pytestmark = pytest.mark.cluster(start=False)
@@ -68,7 +70,7 @@ def error_code_after(response, skipped):
 
 def test_every_transaction_request_needs_an_acl_CVE_2023_50976(node):
     with acls_enabled(node) as alice:
-        owner = Owner(node.bootstrap, "x")
+        owner = Owner(node.bootstrap, "x", timeout_ms=900_000)
         assert owner.write("t", b"open") == (0, 0)
         ids = string("x") + struct.pack(">qh", owner.producer, owner.epoch)
         topics = lambda partition: array([string("t") + array([partition])])
@@ -92,7 +94,7 @@ def test_a_client_cannot_impersonate_a_follower_or_a_transaction_CVE_2018_1288_C
         assert alice.produce("t", 0, record_batch([b"plain"])) == (0, 0)
         assert alice.fetch("t", 0, 0)[:2] == (0, 1)
         assert alice.fetch("t", 0, 0, replica=2)[::2] == (TOPIC_DENIED, b"")
-        owner = Owner(node.bootstrap, "x")
+        owner = Owner(node.bootstrap, "x", timeout_ms=900_000)
         owner.client = alice
         assert owner.write("t", b"as the owner")[0] == ID_DENIED
         hidden = record_batch([b"plain"]) + record_batch([b"behind it"], producer=(owner.producer, 0, 0), attributes=0x10)
@@ -145,23 +147,24 @@ def test_a_record_with_a_huge_size_field_does_not_stop_the_cleaner_CVE_2026_1143
         node.stop()  # Kafka and earlier releases can have stored such a batch
         (node.directory / "data/bad-0" / f"{0:020}.log").write_bytes(huge[:12] + bytes(4) + huge[16:])
         node.start()
-        client = Client(node.bootstrap)
+        client, logged = Client(node.bootstrap), len(node.log.read_text())
+        new_log_lines = lambda: node.log.read_text()[logged:].splitlines()
         for topic in ("bad", "good"):
             for _ in range(10):
                 assert client.produce(topic, 0, record_batch([b"v" * 50], keys=[b"k"]))[0] == 0
             assert set_config(client, TOPIC, topic, "cleanup.policy", "compact")[0] == 0
             if topic == "bad":
-                wait_until(lambda: "bad-0" in node.log_tail(3) and "clean" in node.log_tail(3), "the cleaner's error")
-        wait_until(lambda: len(client.read_all("good")) < 10, "the cleaning of the other topic")
+                wait_until(lambda: any("bad-0" in line and "clean" in line for line in new_log_lines()), "the cleaner's error")
+        wait_for_records(lambda: len(client.read_all("good")) < 10, "the cleaning of the other topic")
 
 
 def test_describing_a_group_needs_the_describe_acl_CVE_2026_41115(node, cli):
     with acls_enabled(node) as alice:
-        assert coordinator_of(Client(node.bootstrap), "g", 0)[0] == 0
+        wait_until(lambda: coordinator_of(Client(node.bootstrap), "g", 0)[0] == 0, "the coordinator")
         described = lambda: error_code_after(alice.call(DESCRIBE_GROUPS, 1, array([string("g")])), 8)
         assert described() == GROUP_DENIED
         allow(cli, "Describe", "--group", "g")
-        assert described() == 0
+        assert wait_until(lambda: (code := described()) not in COORDINATOR_LOADING and [code], "the load of the coordinator") == [0]
 
 
 def test_a_prefix_of_any_length_applies_only_to_its_principal_type_CVE_2026_118952(node, cli):
@@ -194,8 +197,10 @@ def test_the_audit_log_has_denials_and_changes_but_no_secret(node, folder):
             assert cairn_as(admin, node.address, *words, stdin=given)[0] == 0, words
         assert Client(node.bootstrap).create_topic("t") == 36
         odd = 'a"\n{"event":"forged"}'
+        began = time.monotonic()
         for _ in range(100):
             alice.call(DESCRIBE_GROUPS, 1, array([string("g")]), client_id=odd)
+        most_repeats = (time.monotonic() - began) // 10  # identical denials get one entry in 10 s
         anonymous = Client(node.address)
         anonymous.choose_mechanism("PLAIN")
         assert anonymous.authenticate(b"\0alice\0guessed-password")[0] == 58
@@ -206,7 +211,8 @@ def test_the_audit_log_has_denials_and_changes_but_no_secret(node, folder):
                         ("User:admin", "IncrementalAlterConfigs", ["topic t: retention.ms"], []),
                         ("User:admin", "CreateAcls", ["DENY Read of User:bob from * on Topic:t"], []),
                         ("User:ANONYMOUS", "CreateTopics", ["t"], ["TOPIC_ALREADY_EXISTS"])], acts
-        denied, rejected = [one for one in events if one["event"] != "administration"]
+        denied, *repeats, rejected = [one for one in events if one["event"] != "administration"]
+        assert len(repeats) <= most_repeats, repeats
         assert (denied["event"], denied["client_id"], denied["name"], denied["host"]) == ("denied", odd, "g", "127.0.0.1"), denied
         assert "User:alice may not Describe Group:g" in denied["reason"] and denied["time"].endswith("Z"), denied
         assert rejected["event"] == "login_refused" and "Invalid username or password" in rejected["reason"], rejected
@@ -245,4 +251,6 @@ def test_unauthenticated_connections_are_limited_per_host(node):
         for client in anonymous:
             client.close()
         wait_until(lambda: is_served(Client(node.address)), "the acceptance of a new connection")
-        assert "cairn.max.connections.before.login.per.ip" in node.log_tail()
+        log = node.log.read_text()
+        assert "cairn.max.connections.before.login.per.ip" in log
+        assert "authentication timed out" not in log, "a closed connection counted until its login timed out"

@@ -70,9 +70,11 @@ def test_acls_apply_at_every_node(cluster, folder):
     users = Users(folder, ",".join(addresses), alice="wonder")
     cluster.start()
     users.run("admin", "topic", "create", "t", "--partitions", 3)
-    users.run("admin", "acl", "allow", "--principal", "alice", "--operation", "All", "--topic", "t")
     users.run("admin", "acl", "allow", "--principal", "alice", "--operation", "All", "--transactional-id", "x")
-    wait_until(lambda: users.attempt("alice", "produce", "t", stdin="first\n")[0] == 0, "the ACL at every broker")
+    users.run("admin", "acl", "allow", "--principal", "alice", "--operation", "All", "--topic", "t")
+    for alice in (Client(address).log_in("alice", "wonder") for address in addresses):
+        wait_until(lambda alice=alice: partitions_if_known(alice, "t"), "the last ACL at every broker")
+    users.run("alice", "produce", "t", stdin="first\n")
     users.run("alice", "produce", "t", "--transactional-id", "x", stdin="second\n")
     users.assert_denied("alice", "produce", "t", "--transactional-id", "y", stdin="third\n")
     cluster.nodes[1].kill()
@@ -85,7 +87,7 @@ def test_acls_apply_at_every_node(cluster, folder):
 
 
 def partitions_if_known(client, topic):
-    """An automatically created topic is briefly unknown, as in Kafka."""
+    """As in Kafka, a broker learns of a new topic or ACL after the controller has responded."""
     with contextlib.suppress(AssertionError):
         return client.partitions(topic)
 

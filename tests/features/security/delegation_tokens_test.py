@@ -47,14 +47,13 @@ def test_a_token_authenticates_as_its_owner_until_it_expires(node, folder):
     users.run("alice", "token", "expire", token)
     users.assert_fails("holder", "topic", "list", why="invalid credentials")
     assert "token-secret" not in node.log.read_text()
-
-    def authenticates_with_a_short_token():
-        """On a busy machine the token can expire before its first use."""
-        users.create_token("alice", "short", "--hours", 2 / HOUR)
-        return users.attempt("short", "topic", "list")[0] == 0
-    wait_until(authenticates_with_a_short_token, "a login within a token's lifetime of two seconds")
-    time.sleep(2)
-    users.assert_fails("short", "topic", "list", why="invalid credentials")
+    shortened = users.create_token("alice", "shortened")
+    users.run("shortened", "topic", "list")
+    users.run("alice", "token", "renew", shortened, "--hours", 1 / HOUR)
+    users.create_token("alice", "short", "--hours", 1 / HOUR)
+    time.sleep(1.1)  # both tokens expire
+    for holder in ("shortened", "short"):
+        users.assert_fails(holder, "topic", "list", why="invalid credentials")
     wait_until(lambda: users.run("admin", "token", "list", "--json") == "[]\n", "the sweep of expired tokens")
     node.stop()
 

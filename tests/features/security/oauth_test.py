@@ -2,6 +2,7 @@
 """OAUTHBEARER with tokens that PyJWT signs: foreign clients and `cairn` against Cairn, nodes among themselves, and `cairn`
 against Kafka. Keys are rotated, tokens expire, and the provider becomes unavailable."""
 import http.server
+import itertools
 import json
 import os
 import pathlib
@@ -11,12 +12,13 @@ import time
 
 import pytest
 
-from cairn_process import CAIRN, PYTHON, ROOT, Cairn, free_port, run
+from cairn_process import PYTHON, ROOT, Cairn, free_port, run
+from command_line import Cli
 from identity_provider import EXPECTED, MODULE, SECRET, Provider
 from kafka_process import tool
 from needs import need_jars
 from protection import cairn_as, carries_records_over_a_kill, issue, running, secure_cluster, write_properties
-from waiting import WAIT_SECONDS, TimedOut, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import API_VERSIONS, Client
 
 ALGORITHMS = [f"{kind}{bits}" for kind in ("RS", "PS", "ES") for bits in (256, 384, 512)] + ["EdDSA"]
@@ -82,9 +84,10 @@ def test_each_algorithm_is_verified_and_each_rejection_is_logged_with_its_cause(
     now = int(time.time())
     for claims, cause in (({"iss": "other"}, "its issuer is 'other'"), ({"aud": "mail"}, "its audience is not one of kafka"),
                           ({"exp": now - 60}, "it expired"), ({"nbf": now + 600}, "not valid yet")):
-        token = provider.mint(**claims)
-        assert not authenticate_with(node, token) and cause in node.log_tail(1) and token not in node.log_tail(), claims
-    client, lasts = wait_until(lambda: authenticate_with(node, provider.mint(exp=int(time.time()) + 2)), "a login with a short token")
+        token, logged = provider.mint(**claims), len(node.log.read_text())
+        assert not authenticate_with(node, token) and cause in node.log.read_text()[logged:] and token not in node.log_tail(), claims
+    lifetimes = itertools.count(2)  # on a slow machine a token can expire before its login
+    client, lasts = wait_until(lambda: authenticate_with(node, provider.mint(exp=int(time.time()) + next(lifetimes))), "a short login")
     time.sleep(lasts / 1000 + 0.1)
     with pytest.raises(ConnectionError):
         client.call(API_VERSIONS, 0, b"")
@@ -154,28 +157,46 @@ def test_keys_and_tokens_may_be_files(provider, node, folder):
         wait_until(lambda: "rejected the token" in cairn_as(properties, node.address, "topic", "list")[2], "the revocation")
 
 
+def expired_sessions(node):
+    return node.log.read_text().count("SASL session expired") if isinstance(node, Cairn) else 0
+
+
+def produce_while_tokens_expire(node, provider, folder, lifetime):
+    """Runs one producer for more than three token lifetimes. Returns whether it kept its connections."""
+    topic, sent, expired = f"t{lifetime}", [], expired_sessions(node)
+    usual = write_properties(folder / "usual.properties", provider.login())
+    assert cairn_as(usual, node.address, "topic", "create", topic, "--partitions", 1)[0] == 0
+
+    def send():
+        sent.append(str(len(sent)))
+        print(sent[-1], file=writer.stdin, flush=True)
+
+    def await_records():
+        wait_for_records(lambda: cairn_as(usual, node.address, "consume", topic, "--exit")[1].split() == sent, "the storage of all records")
+
+    with provider.issuing(lifetime) as (login, tokens):
+        began, properties = time.monotonic(), write_properties(folder / "short.properties", login)
+        command = Cli(node.address, "--command-config", properties, "--timeout", WAIT_SECONDS).command("produce", topic)
+        with subprocess.Popen(command, stdin=subprocess.PIPE, text=True) as writer:
+            send()
+            await_records()
+            first, end = connections_of(writer, node.address), time.monotonic() + 3.25 * lifetime
+            while time.monotonic() < end:
+                time.sleep(lifetime / 40)
+                send()
+            await_records()
+            last = connections_of(writer, node.address)  # a new connection would have a new inode
+    assert writer.returncode == 0
+    await_records()
+    if not last or last != first or expired_sessions(node) > expired:
+        return False
+    assert 4 <= len(tokens) <= 2 + (time.monotonic() - began) / (lifetime / 2), len(tokens)
+    return True
+
+
 def keeps_its_connection_while_tokens_expire(node, provider, folder):
-    """Runs one producer for more than three token lifetimes."""
-    properties = write_properties(folder / "short.properties", provider.login("short-lived"))
-    assert cairn_as(properties, node.address, "topic", "create", "t", "--partitions", 1)[0] == 0
-    tokens_before, began = provider.get("/counts")["/token"], time.monotonic()
-    writer = subprocess.Popen([CAIRN, "-v", "--command-config", properties, "-b", node.address, "produce", "t"], stdin=subprocess.PIPE,
-                              stderr=subprocess.PIPE, text=True)
-    connections = set()
-    for number in range(130):
-        print(number, file=writer.stdin, flush=True)
-        time.sleep(0.1)
-        if number in (20, 75, 129):  # a new connection would have a new inode
-            connections.add(connections_of(writer, node.address))
-    errors = writer.communicate(timeout=WAIT_SECONDS)[1]
-    assert writer.returncode == 0, errors
-    tokens, seconds = provider.get("/counts")["/token"] - tokens_before, time.monotonic() - began
-    read = cairn_as(properties, node.address, "consume", "t", "--from-beginning", "--exit")[1]
-    assert read.split() == [str(number) for number in range(130)], read
-    # The client has less than a second to renew each token, which a busy machine can exceed.
-    if len(connections) != 1 or not all(connections):
-        raise TimedOut(f"the producer did not reauthenticate in time to keep its connections: {connections}\n{errors}")
-    assert 4 <= tokens <= 2 + seconds / 2, tokens
+    """The client has 15% of a token's lifetime to reauthenticate, so a slow machine needs longer lifetimes."""
+    assert any(produce_while_tokens_expire(node, provider, folder, lifetime) for lifetime in (4, 16, 64)), "no connection was kept"
 
 
 def connections_of(process, address):
@@ -189,7 +210,6 @@ def connections_of(process, address):
 def test_cairn_reauthenticates_to_cairn(provider, node, folder):
     add_listener(node, f"{provider.url}/keys").start()
     keeps_its_connection_while_tokens_expire(node, provider, folder)
-    assert "SASL session expired" not in node.log.read_text()
 
 
 @pytest.mark.kafka(start=False)

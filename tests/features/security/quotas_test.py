@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from waiting import WAIT_SECONDS, TimedOut, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_until
 from wire import CREATE_TOPICS, FETCH, METADATA, PRODUCE, Client, array, compact, compact_array, record_batch, string
 
 RATE = 100_000
@@ -108,15 +108,17 @@ def test_consumers_that_share_a_quota_use_it_and_take_turns(node, cli):
     cli("quota", "set", "--client-id", "group", f"consumer_byte_rate={rate}")
     turns, deadline = [], time.monotonic() + WAIT_SECONDS
 
+    def all_had_turns():
+        """The node orders the members through throttle times that differ by milliseconds, so no order is guaranteed."""
+        return len(turns) >= 3 * members and len(set(turns)) == members
+
     def consume(member):
-        while len(turns) < 3 * members and time.monotonic() < deadline:
+        while not all_had_turns() and time.monotonic() < deadline:
             if fetch(clients[member], "group")[0] > rate // 2:
                 turns.append(member)
     with concurrent.futures.ThreadPoolExecutor(members) as pool:
         list(pool.map(consume, range(members)))
-    # The node orders the members through throttle times that differ by milliseconds, so a busy machine can change the order.
-    if len(turns) < 3 * members or len(set(turns)) < members:
-        raise TimedOut(f"{3 * members} turns that include every member did not happen within 30 s: {turns}")
+    assert all_had_turns(), turns
 
 
 def test_a_producer_that_pipelines_waits_for_one_request_at_a_time(node, cli):
@@ -128,8 +130,8 @@ def test_a_producer_that_pipelines_waits_for_one_request_at_a_time(node, cli):
     for _ in range(12):
         client.send(PRODUCE, 3, body, "slow")
     waits = [int.from_bytes(client.receive()[1].data[-4:], "big") / 1000 for _ in range(12)]
-    # Each request costs 0.25 s, and the first four are the burst.
-    assert 0 < max(waits) < 0.3 and time.monotonic() - began > 1.5, waits
+    # Each request costs 0.25 s, and the first four are the burst. A response has only the rest of that time, which may be zero.
+    assert max(waits) < 0.3 and time.monotonic() - began > 1.5, waits
 
 
 @pytest.mark.cluster(quota_window_size_seconds=STRETCH, cairn_data_shards=2)
@@ -144,7 +146,7 @@ def test_a_quota_applies_across_shards(node, cli):
 def create(client, names, partitions, version=7):
     """({topic: error code}, throttle time in seconds)"""
     topics = [compact(name) + struct.pack(">ih", partitions, 1) + b"\1\1\0" for name in names]
-    response = client.call(CREATE_TOPICS, version, compact_array(topics) + struct.pack(">ib", 10000, 0) + b"\0", "maker")
+    response = client.call(CREATE_TOPICS, version, compact_array(topics) + struct.pack(">ib", WAIT_SECONDS * 1000, 0) + b"\0", "maker")
     throttle, errors = response.number("i") / 1000, {}
     for _ in range(response.uvarint() - 1):
         name = response.compact().decode()
@@ -177,18 +179,20 @@ def test_the_command_retries_after_the_throttle_time(cli):
 def test_the_connection_rate_of_an_address_is_limited(node, cli):
     cli("quota", "set", "--ip", "127.0.0.1", "connection_creation_rate=3")
 
-    def is_served():
-        try:
-            Client(node.bootstrap).call(METADATA, 1, array([]))
-        except ConnectionError:
-            return False
-        return True
-    served = sum(is_served() for _ in range(10))
+    def is_served(client):
+        with contextlib.closing(client), contextlib.suppress(ConnectionError):
+            return bool(client.call(METADATA, 1, array([])))
+        return False
+
+    def served_of_a_burst():
+        """The connections do not wait for each other, so their rate does not depend on the node's speed."""
+        clients = [Client(node.bootstrap) for _ in range(10)]
+        return sum(map(is_served, clients))
+    served = served_of_a_burst()
     assert served > 2, served
-    wait_until(lambda: served < 10 or not is_served(), "the rejection of a connection")
+    wait_until(lambda: served < 10 or served_of_a_burst() < 10, "the rejection of a connection")
     wait_until(lambda: "connection_creation_rate" in node.log.read_text(), "the log line")
-    time.sleep(1)  # the quota recovers, so that the command can connect
-    cli("quota", "remove", "--ip", "127.0.0.1")
+    eventually(lambda: cli("quota", "remove", "--ip", "127.0.0.1"))  # the quota applies to the command too
 
 
 def test_request_time_is_throttled_for_at_most_one_window(node, cli):

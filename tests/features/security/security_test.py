@@ -80,6 +80,7 @@ def test_nothing_is_served_before_the_login(node):
     with socket.create_connection((host, int(port)), WAIT_SECONDS) as connection:
         connection.sendall((600_000).to_bytes(4, "big"))
         assert connection.recv(100) == b"", "a frame above sasl.server.max.receive.size"
+    assert "authentication timed out" not in node.log.read_text(), "only the timeout of the login closed a connection"
     node.stop()
 
 
