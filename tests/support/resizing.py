@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Adds nodes to a running cluster, and reads what `cairn cluster balance` reports."""
 import json
-import time
 
 from kafka_process import Kafka
 from waiting import WAIT_SECONDS, wait_until
 
 # The balancer reacts within seconds, and the internal topics are small.
 QUICK = {"cairn_balancer_settle_ms": 1000, "offsets_topic_num_partitions": 2, "transaction_state_log_num_partitions": 2}
+# In addition, a stall of a few seconds fences no broker, so that only the test causes repairs and elections.
+CONTROLLED = QUICK | {"broker_session_timeout_ms": 90_000}
 
 
 def new_node(cluster, is_controller=False, **overrides):
@@ -42,7 +43,7 @@ def await_report(cli, accepts, what, seconds=WAIT_SECONDS):
     def accepted():
         done = cli.attempt("cluster", "balance", "--json")
         last[:] = [done.stdout or done.stderr]
-        return done.returncode == 0 and accepts(report := json.loads(done.stdout)) and report or time.sleep(0.2)
+        return done.returncode == 0 and accepts(report := json.loads(done.stdout)) and report
     try:
         return wait_until(accepted, what, seconds)
     except AssertionError:

@@ -12,11 +12,11 @@ from log_directories import directories
 from mounts import detach, private_mounts
 from node_metrics import metric
 from replica_placement import partitions
-from resizing import QUICK, await_copies, await_report, await_rest, fill, loads, new_node, set_rate
+from resizing import CONTROLLED, await_copies, await_report, await_rest, fill, loads, new_node, set_rate
 from waiting import WAIT_SECONDS, wait_until
 from wire import Client
 
-pytestmark = [pytest.mark.seconds(60), pytest.mark.cluster(size=3, **QUICK)]
+pytestmark = [pytest.mark.seconds(60), pytest.mark.cluster(size=3, **CONTROLLED)]
 MOVES = "cairn_balancer_moves_total"
 
 
@@ -96,7 +96,7 @@ def test_one_key_pauses_the_moves_and_an_uneven_load_is_reported(cluster, cli):
     assert report["mode"] == "paused" and report["moves"] and "--run" in cli("cluster", "balance")
     Operator(cluster.bootstrap).expect("", "uneven_load", "not on")
     before = placement(cluster, "t")
-    time.sleep(2)
+    time.sleep(2)  # the settle time and the balancer's interval
     assert placement(cluster, "t") == before
     set_rate(cli, 100_000_000)
     cli("config", "set", "broker", "default", "cairn.balancer.enable=auto")
@@ -120,7 +120,7 @@ def test_a_manual_placement_stays_until_a_round_is_requested(cluster, cli):
     cli("topic", "create", "t", *["--assign", 1] * 9)
     cli("topic", "create", "pinned", *["--assign", 2] * 3)
     cli("config", "set", "broker", "default", "cairn.balancer.excluded.topics=pin*")
-    time.sleep(3)
+    time.sleep(3)  # the settle time and two intervals of the balancer
     assert metric(cluster.active(), MOVES) == 0
     assert cli.json("cluster", "balance", "--run", "--dry-run")["moves"] and loads(cli.json("cluster", "balance"))[1] == 9
     assert loads(cli.json("cluster", "balance", "--run")) == {1: 3, 2: 3 + 3, 3: 3}
@@ -140,7 +140,7 @@ def test_a_target_that_is_out_of_sync_completes_no_move(cluster, cli):
     assert all(sorted(one.isr) == sorted(one.replicas) == sorted(before[index]) for index, one in after.items()), after
 
 
-@pytest.mark.cluster(size=3, start=False, **QUICK)
+@pytest.mark.cluster(size=3, start=False, **CONTROLLED)
 def test_replicas_leave_a_disk_that_passes_the_limit(cluster, cli):
     if not private_mounts():
         pytest.skip("this process may not mount a file system")
@@ -155,7 +155,7 @@ def test_replicas_leave_a_disk_that_passes_the_limit(cluster, cli):
         with open(small / ".ballast", "wb") as ballast:
             os.posix_fallocate(ballast.fileno(), 0, (usage.f_bavail - usage.f_blocks * 13 // 100) * usage.f_frsize)
         report = await_rest(cli, lambda report: loads(report)[1] < 12)
-        time.sleep(3)
+        time.sleep(3)  # the settle time and two intervals of the balancer
         assert 5 <= loads(await_rest(cli))[1] <= 8, report["brokers"]  # 87 % to 80 % takes about five
         assert count_records(cli, "t") == 120_000
     finally:
@@ -163,7 +163,7 @@ def test_replicas_leave_a_disk_that_passes_the_limit(cluster, cli):
         detach(small)
 
 
-@pytest.mark.cluster(size=1, **QUICK)
+@pytest.mark.cluster(size=1, **CONTROLLED)
 @pytest.mark.tsan
 def test_a_new_directory_receives_its_share(node, cli):
     fill(cli, "t", 12, 24)

@@ -9,11 +9,11 @@ from command_line import Cli
 from findings import Operator
 from log_directories import directories
 from protection import ADMIN, PASSWORD, add_authorizer, client_settings, write_properties
-from resizing import QUICK, await_copies, await_report, await_rest, fill, loads, new_node, set_rate
+from resizing import CONTROLLED, await_copies, await_report, await_rest, fill, loads, new_node, set_rate
 from waiting import WAIT_SECONDS, wait_until
 from wire import Client
 
-pytestmark = [pytest.mark.seconds(60), pytest.mark.cluster(size=3, **QUICK)]
+pytestmark = [pytest.mark.seconds(60), pytest.mark.cluster(size=3, **CONTROLLED)]
 DECOMMISSION = ("cluster", "decommission")
 
 
@@ -99,11 +99,11 @@ def test_a_drain_ends_although_producers_exceed_its_rate(cli, fourth):
     fill(cli, "t", 4, 1)
     set_rate(cli, 500_000)
     with cli.in_background("perf", "produce", "t", "--records", 10 ** 9, "--size", 1000, "--rate", 5000, "--partitioner", "round-robin"):
-        assert "unregistered broker 4" in cli(*DECOMMISSION, 4, seconds=240)
+        assert "unregistered broker 4" in cli(*DECOMMISSION, 4, seconds=2 * WAIT_SECONDS)
 
 
 @pytest.mark.parametrize("enable", ["auto", "false"])
-@pytest.mark.cluster(size=1, start=False, **QUICK)
+@pytest.mark.cluster(size=1, start=False, **CONTROLLED)
 def test_a_directory_is_drained_and_stays_cordoned(node, cli, enable):
     kept, drained = node.directory / "a", node.directory / "b"
     node.settings |= {"log.dirs": f"{kept},{drained}", "cairn.balancer.enable": enable}
@@ -135,7 +135,7 @@ def test_the_command_moves_the_replicas_itself_while_the_balancer_is_paused(cli,
         wait_until(lambda resource=resource: "throttled" not in cli("config", "get", *resource), f"no throttle on {resource}")
 
 
-@pytest.mark.cluster(size=3, start=False, **QUICK)
+@pytest.mark.cluster(size=3, start=False, **CONTROLLED)
 def test_a_user_who_sees_only_some_topics_is_refused(cluster, cli):
     address, *_ = [add_authorizer(node, limited=PASSWORD) for node in cluster.nodes]
     cluster.start()
@@ -149,7 +149,7 @@ def test_a_user_who_sees_only_some_topics_is_refused(cluster, cli):
     assert as_user(ADMIN).json(*DECOMMISSION, 3, "--dry-run")["moves"]
 
 
-@pytest.mark.cluster(size=4, **QUICK)
+@pytest.mark.cluster(size=4, **CONTROLLED)
 def test_a_removed_controller_that_the_others_still_list_is_no_problem(cluster, cli):
     cli("cluster", "decommission", 4)
     cluster.nodes[3].stop()

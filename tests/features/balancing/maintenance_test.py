@@ -7,8 +7,8 @@ import pytest
 
 from audited_clients import audited_producer, await_writes
 from command_line import Cli
-from findings import Operator
-from resizing import QUICK, await_report, await_rest, fill, loads, new_node, set_rate
+from findings import LONG_TIMEOUT, Operator
+from resizing import CONTROLLED, await_report, await_rest, fill, loads, new_node, set_rate
 from waiting import WAIT_SECONDS, wait_until
 from wire import FETCH, Client, array, string
 
@@ -30,10 +30,10 @@ def consumer_fetch(client, offset):
 
 
 def codes(cluster):
-    return [finding["code"] for finding in Operator(cluster.bootstrap).diagnose("")["findings"] or ()]
+    return [finding["code"] for finding in Operator(cluster.bootstrap, *LONG_TIMEOUT).diagnose("")["findings"]]
 
 
-@pytest.mark.cluster(size=3, **REPLICATED, **QUICK)
+@pytest.mark.cluster(size=3, **REPLICATED, **CONTROLLED)
 def test_can_stop_refuses_a_second_node_and_waits_for_the_first(cluster, cli):
     fill(cli, "t", 3, 0.1)
     cli("cluster", "health", "--wait", WAIT_SECONDS)
@@ -71,7 +71,7 @@ def test_can_stop_sees_a_dedicated_controller_that_has_just_stopped(cluster):
     assert "the controller quorum would stop" in cli(*CAN_STOP, leader, code=1)
 
 
-@pytest.mark.cluster(size=3, **QUICK)
+@pytest.mark.cluster(size=3, **CONTROLLED)
 def test_no_voter_is_removed_just_after_another_has_stopped(cluster):
     leader = Cli(cluster.bootstrap).json("cluster", "quorum")["leader"]
     cli, other = Cli(cluster.nodes[leader - 1].bootstrap), (leader + 1) % 3 + 1
@@ -83,7 +83,7 @@ def test_no_voter_is_removed_just_after_another_has_stopped(cluster):
     assert len(cli.json("cluster", "quorum")["voters"]) == 3
 
 
-@pytest.mark.cluster(size=3, cairn_balancer_enable="false", **QUICK)
+@pytest.mark.cluster(size=3, cairn_balancer_enable="false", **CONTROLLED)
 def test_a_cancellation_that_would_stop_writes_warns(cluster, cli):
     (absent := new_node(cluster)).start()
     cli("topic", "create", "t", "--assign", "1,2")
@@ -98,7 +98,7 @@ def test_a_cancellation_that_would_stop_writes_warns(cluster, cli):
     assert not cli.attempt("cluster", "reassign", "--cancel").stderr
 
 
-@pytest.mark.cluster(size=3, cairn_balancer_enable="false", **QUICK)
+@pytest.mark.cluster(size=3, cairn_balancer_enable="false", **CONTROLLED)
 def test_new_replicas_are_not_planned_on_a_drained_broker(cli):
     cli("topic", "create", "t", "--assign", "1", "--assign", "1", "--assign", "2")
     cli("config", "set", "broker", "default", "cairn.balancer.drain=3")
@@ -106,7 +106,7 @@ def test_new_replicas_are_not_planned_on_a_drained_broker(cli):
     assert loads(cli.json("cluster", "balance")) == {1: 3, 2: 3, 3: 0}
 
 
-@pytest.mark.cluster(size=3, start=False, cairn_balancer_repair_delay_ms=1000, **REPLICATED, **QUICK)
+@pytest.mark.cluster(size=3, start=False, cairn_balancer_repair_delay_ms=1000, **REPLICATED, **CONTROLLED)
 def test_a_rack_that_returns_gets_its_replicas_back_and_loses_its_strays(cluster, cli, library):
     for node, rack in zip(cluster.nodes, "abc", strict=True):
         node.settings["broker.rack"] = rack
@@ -134,7 +134,7 @@ def test_a_rack_that_returns_gets_its_replicas_back_and_loses_its_strays(cluster
     assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) >= 16_000 + len(producer.records)
 
 
-@pytest.mark.cluster(size=1, **QUICK)
+@pytest.mark.cluster(size=1, **CONTROLLED)
 def test_a_stray_stays_if_the_leader_lacks_its_records(cluster, cli):
     for _ in range(2):
         new_node(cluster).start()
@@ -156,7 +156,7 @@ def test_a_stray_stays_if_the_leader_lacks_its_records(cluster, cli):
     wait_until(lambda: "stray_replicas" not in codes(cluster), "the end of the finding")
 
 
-@pytest.mark.cluster(size=1, start=False, **QUICK)
+@pytest.mark.cluster(size=1, start=False, **CONTROLLED)
 def test_the_only_metadata_directory_is_not_drained_and_the_remedy_works(cluster, node, cli, library):
     first, second, new = (node.directory / name for name in ("first", "second", "new"))
     node.settings["log.dirs"] = f"{first},{second}"
@@ -176,7 +176,7 @@ def test_the_only_metadata_directory_is_not_drained_and_the_remedy_works(cluster
     assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) == 100 + len(refused.records) + len(drained.records)
 
 
-@pytest.mark.cluster(size=1, **QUICK)
+@pytest.mark.cluster(size=1, **CONTROLLED)
 def test_only_the_controllers_file_sets_the_balancers_mode(cluster, node, cli):
     (broker := new_node(cluster, cairn_balancer_enable="false")).start()
     through_broker = Cli(broker.bootstrap)
@@ -192,7 +192,7 @@ def test_only_the_controllers_file_sets_the_balancers_mode(cluster, node, cli):
         assert through_broker.json("cluster", "balance")["mode"] == "paused"
 
 
-@pytest.mark.cluster(size=3, cairn_balancer_repair_delay_ms=1000, **REPLICATED, **QUICK)
+@pytest.mark.cluster(size=3, cairn_balancer_repair_delay_ms=1000, **REPLICATED, **CONTROLLED)
 def test_a_repair_that_cannot_begin_is_reported_and_groups_still_work(cluster, cli):
     fill(cli, "t", 1, 0.1)
     cluster.nodes[2].stop()
@@ -202,7 +202,7 @@ def test_a_repair_that_cannot_begin_is_reported_and_groups_still_work(cluster, c
     assert "balancer_stalled" in found and "too_few_brokers_for_groups" not in found
 
 
-@pytest.mark.cluster(size=3, replica_lag_time_max_ms=1000, **REPLICATED, **QUICK)
+@pytest.mark.cluster(size=3, replica_lag_time_max_ms=1000, **REPLICATED, **CONTROLLED)
 def test_a_follower_that_cannot_replicate_sends_its_consumers_away(cluster, cli):
     not_leader_or_follower = 6
     cli("topic", "create", "t", "--assign", "1,2,3")

@@ -8,8 +8,8 @@ import time
 import pytest
 
 from copiers import Copier, assert_copied, committed, example, feed
-from resizing import QUICK, await_copies, await_rest, fill, loads, new_node, set_rate
-from waiting import WAIT_SECONDS, wait_until
+from resizing import CONTROLLED, await_copies, await_rest, fill, loads, new_node, set_rate
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 PARTITIONS = 5
 
@@ -17,7 +17,7 @@ PARTITIONS = 5
 def kill_the_controller_during_a_move(cluster, cli, among):
     await_copies(cli)
     (active := cluster.active(among)).kill()
-    time.sleep(1)
+    time.sleep(1)  # the duration of the outage
     active.start()
     set_rate(cli, 100_000_000)
 
@@ -31,7 +31,7 @@ def grow(cluster, cli):
     for _ in range(2):
         new_node(cluster, is_controller=True).start()
     kill_the_controller_during_a_move(cluster, cli, cluster.nodes)
-    report = await_rest(cli, lambda report: len(report["brokers"]) == 5 and all(loads(report).values()), 120)
+    report = await_rest(cli, lambda report: len(report["brokers"]) == 5 and all(loads(report).values()), 2 * WAIT_SECONDS)
     for field in ("replicas", "leaders"):
         assert max(loads(report, field).values()) - min(loads(report, field).values()) <= 4, report["brokers"]
     wait_until(lambda: voters(cli) == [1, 2, 3, 4, 5], "five voters")
@@ -52,7 +52,7 @@ def shrink(cluster, cli):
 
 
 @pytest.mark.seconds(60)
-@pytest.mark.cluster(size=3, **QUICK)
+@pytest.mark.cluster(size=3, **CONTROLLED)
 def test_a_cluster_grows_and_shrinks_under_transactional_load(cluster, cli):
     fill(cli, "ballast", 10, 40)
     for topic in ("from", "to"):
@@ -66,7 +66,7 @@ def test_a_cluster_grows_and_shrinks_under_transactional_load(cluster, cli):
         for copier in copiers:
             copier.start()
             stack.callback(lambda copier=copier: print(copier.tail()))
-        wait_until(lambda: all(committed(bootstrap, "to", PARTITIONS)), "the first copies")
+        wait_for_records(lambda: all(committed(bootstrap, "to", PARTITIONS)), "the first copies")
         grow(cluster, cli)
         shrink(cluster, cli)
         for feeder in feeders:
