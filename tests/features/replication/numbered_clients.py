@@ -20,7 +20,7 @@ class ClientThread(threading.Thread):
 
     def end(self):
         self.ending = True
-        self.join(100)
+        self.join(3 * WAIT_SECONDS)
         assert not self.is_alive(), f"the {type(self).__name__} did not end"
 
     def __enter__(self):
@@ -45,7 +45,7 @@ class Producer(ClientThread):
         super().__init__()
         self.topic = topic
         self.client = confluent_kafka.Producer({**client_settings(nodes), "enable.idempotence": True, "linger.ms": 0,
-                                                "retry.backoff.max.ms": 50, "message.timeout.ms": 90000})
+                                                "retry.backoff.max.ms": 50, "message.timeout.ms": WAIT_SECONDS * 1000})
         self.acknowledged, self.failed, self.sent = [], [], 0  # (number, offset, time)
 
     def run(self):
@@ -54,7 +54,7 @@ class Producer(ClientThread):
             self.sent += 1
             self.client.produce(self.topic, b"%d" % number, partition=0, on_delivery=self.note(number))
             self.client.poll(0.005)
-        self.client.flush(WAIT_SECONDS)
+        self.client.flush(2 * WAIT_SECONDS)
 
     def note(self, number):
         def delivered(error, message):
@@ -97,11 +97,12 @@ def partition_for(group):
     return (value & 0x7FFFFFFF) % GROUP_PARTITIONS
 
 
-def read_all(cluster, topic):
+def read_all(cluster, topic, acknowledged):
+    """Reads at least the `acknowledged` offsets: the high watermark of a new leader can still be below them."""
     consumer = confluent_kafka.Consumer({**client_settings(cluster.nodes), "group.id": f"reads-{topic}",
                                          "enable.auto.commit": False, "enable.partition.eof": True, "fetch.wait.max.ms": 10})
     consumer.assign([confluent_kafka.TopicPartition(topic, 0, 0)])
-    records = []
+    records, last = [], max(acknowledged)
     deadline = time.monotonic() + WAIT_SECONDS
     while time.monotonic() < deadline:
         message = consumer.poll(1)
@@ -109,17 +110,17 @@ def read_all(cluster, topic):
             continue
         if message.error() is None:
             records.append((message.offset(), int(message.value())))
-        elif message.error().code() == confluent_kafka.KafkaError._PARTITION_EOF:
+        elif message.error().code() == confluent_kafka.KafkaError._PARTITION_EOF and message.offset() > last:
             consumer.close()
             return records
-    raise AssertionError(f"{topic} was not read to its end")
+    raise AssertionError(f"{topic}: offset {last} was acknowledged, and the read ended with {records[-1:]}")
 
 
 def check_records(cluster, producer, consumer):
     """After both have ended: every record is where it was acknowledged, once and in order, and the group has read it."""
     topic = producer.topic
     assert not producer.failed, f"{topic}: never acknowledged: {producer.failed[:3]}"
-    records = read_all(cluster, topic)
+    records = read_all(cluster, topic, [offset for _, offset, _ in producer.acknowledged])
     by_offset = dict(records)
     lost = [(number, offset) for number, offset, _ in producer.acknowledged if by_offset.get(offset, -1) != number]
     assert not lost, f"{topic}: acknowledged, and lost or elsewhere: {lost[:5]}"
