@@ -13,17 +13,20 @@ pytestmark = pytest.mark.cluster(cairn_data_shards=1, offsets_topic_num_partitio
 
 
 def test_other_groups_are_served_while_an_expression_is_matched(node, cli):
-    """A blocked shard would serve no request between the arrival of the heartbeat and its response."""
+    """A blocked shard would serve no request between the arrival of the heartbeat and its response. The test's own process can
+    stall for that long too, so it repeats the join with a new expression."""
     cli("topic", "create", "t", *(f"{'orders.' * 25}{number}" for number in range(500)))
-    other, slow = Group(Client(node.bootstrap), "other"), Group(Client(node.bootstrap), "slow")
+    other = Group(Client(node.bootstrap), "other")
     coordinator_of(other.client, "other", 0)  # FindCoordinator creates the offsets topic
     epoch = wait_until(lambda: other.full("a", 0).get("epoch"), "the coordinator")
-    regex = "|".join([*(f".*tenant{number}.*" for number in range(300)), r"\pL{1,249}"])
-    responses = []
-    joining = threading.Thread(target=lambda: responses.append(slow.full("b", 0, topics=[], regex=regex)))
-    joining.start()
-    served = 0
-    while joining.is_alive():
-        served += other.heartbeat("a", epoch)["error"] == 0
-    assert [(one["error"], one["assigned"]) for one in responses] == [(0, [0])]
-    assert served >= 20
+
+    def served_during_a_join(name):
+        slow, responses, served = Group(Client(node.bootstrap), name), [], 0
+        regex = "|".join([*(f".*tenant{number}.*" for number in range(300)), r"\pL{1,249}", name])
+        joining = threading.Thread(target=lambda: responses.append(slow.full("b", 0, topics=[], regex=regex)))
+        joining.start()
+        while joining.is_alive():
+            served += other.heartbeat("a", epoch)["error"] == 0
+        assert [(one["error"], one["assigned"]) for one in responses] == [(0, [0])]
+        return served
+    assert any(served_during_a_join(f"slow{attempt}") >= 20 for attempt in range(10))

@@ -9,7 +9,7 @@ import pytest
 from clusters import temporary_kafka
 from share_streams_wire import ACCEPT, REJECT, RELEASE, RENEW, NewerGroup
 from transcripts import assert_same_as_kafka, kafka_transcript
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import Client, record_batch
 
 
@@ -19,6 +19,10 @@ def part(source="t", changelog="log", partitions=0, copartitioned=()):
 
 class Case(NewerGroup):
     epoch = 2
+
+    def share_fetch(self, *arguments, wait=WAIT_SECONDS * 1000, **more):
+        """Each fetch finds records or fails, so the wait does not expire."""
+        return super().share_fetch(*arguments, wait=wait, **more)
 
     def unknown(self):
         pass
@@ -35,7 +39,7 @@ class Case(NewerGroup):
 
     def acquired(self):
         self.share()
-        assert self.share_fetch("a", 0, records=10, wait=30_000) == (0, [(0, 0, 0, [(0, 9, 1)])])
+        assert self.share_fetch("a", 0, records=10) == (0, [(0, 0, 0, [(0, 9, 1)])])
 
     def stable(self, **more):
         self.epoch = self.enter("a", **more)[1]
@@ -99,7 +103,8 @@ SESSION_REQUESTS = {
     "within an opening fetch": lambda g: g.share_fetch("a", 0, [(0, 9, [ACCEPT])]),
     "without a session": lambda g: g.share_fetch("x", 1),
     "long member ID": lambda g: g.share_fetch("x" * 37, 0),
-    "missing partition": lambda g: g.share_fetch("b", 0, partition=9),
+    "missing partition": lambda g: g.share_fetch("b", 0, partition=9, wait=200),
+    # The pause lets Kafka release the records. It does so after its response, and no request shows the release.
     "close": lambda g: (g.share_acknowledge("a", -1, [(0, 1, [ACCEPT])]), time.sleep(0.3), g.share_fetch("b", 0, records=1, strict=1)),
 }
 STREAMS_REQUESTS = {
