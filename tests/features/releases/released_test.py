@@ -11,7 +11,7 @@ import pytest
 from cairn_process import BUILD, ROOT, run
 from needs import skip
 from released import RELEASES
-from waiting import TimedOut
+from waiting import WAIT_SECONDS, TimedOut
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
 # Releases from 8f09f08 on have the test as a file for pytest, and earlier ones as a script.
@@ -64,8 +64,8 @@ def correct(source, commit):
 
 def check_with_pytest(folder):
     """The release's own runner applies its configuration, helpers and handling of timeouts."""
-    done = subprocess.run([sys.executable, "-m", "pytest", "-q", PYTEST_FILE], cwd=folder, text=True, capture_output=True, timeout=600,
-                          env={**os.environ, "CAIRN_BUILD": str(BUILD)})
+    done = subprocess.run([sys.executable, "-m", "pytest", "-q", PYTEST_FILE], cwd=folder, text=True, capture_output=True,
+                          timeout=5 * WAIT_SECONDS, env={**os.environ, "CAIRN_BUILD": str(BUILD)})
     assert done.returncode == 0 and " passed" in done.stdout, done.stdout + done.stderr
 
 
@@ -80,8 +80,8 @@ def linked_build(folder):
 def check_as_script(folder, commit):
     left_out = "".join(f"test.{name} = None\n" for name in CHANGED.get(commit, ()))
     script = f"{WITH_STATEMENTS}{left_out}test.main()\n"
-    done = subprocess.run([sys.executable, "-c", script], cwd=folder / "tests/integration", text=True, capture_output=True, timeout=600,
-                          env={**os.environ, "CAIRN_BUILD": str(linked_build(folder))})
+    done = subprocess.run([sys.executable, "-c", script], cwd=folder / "tests/integration", text=True, capture_output=True,
+                          timeout=5 * WAIT_SECONDS, env={**os.environ, "CAIRN_BUILD": str(linked_build(folder))})
     failed = [line for line in done.stdout.splitlines() if line.startswith("FAILED")]
     if failed and all(map(TIME_LIMITS.fullmatch, failed)):
         raise TimedOut("\n".join(failed))
