@@ -11,13 +11,15 @@ RELEASES = (HERE / "releases.txt").read_text().split()
 SECURED = RELEASES[RELEASES.index("5b542d8"):]  # the releases with security and transactions
 JOURNALED = RELEASES[RELEASES.index("e091ead"):]  # those with the journal, and with consumer, share and streams groups
 TIERED = RELEASES[RELEASES.index("8f09f08"):]  # those with tiered storage, the balancer, and one journal for all shards
+# Those with backups, the store's owner mark, protected topics, profiles, and overlapping journal writes
+BACKED_UP = RELEASES[RELEASES.index("9c7d7dc"):]
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 COMMANDS = ("topic list", "topic describe plain-none", "topic describe rolled", "topic describe never-written", "group list",
             "group describe half", "group describe whole", "config get topic rolled", "config get broker 1", "cluster info",
             "cluster quorum", "cluster health")
-# Fields of the JSON output whose values change with a restart.
+# Fields of the JSON output whose values change with a restart, a compaction, or the test's own records.
 VOLATILE = {"high_watermark", "log_end_offset", "epoch", "leader_epoch", "broker_epoch", "lag", "directory", "last_fetch_ms",
-            "last_caught_up_ms"}
+            "last_caught_up_ms", "records", "size_bytes"}
 
 
 def sources_of(commit):

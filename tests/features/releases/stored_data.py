@@ -1,14 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """What store_release.py and stored_data_test.py share. An archive in stored/ has the log directory `data`, and `expected.json`
 with the node's settings and what the release itself returned for that directory. From 0.3.0 on, it also has the remote store
-`store`. The archive `balancing` has the directories of two nodes instead."""
+`store`, and from 0.4.0 on the profiles in `config`. The archive `balancing` has the directories of two nodes instead."""
 import json
 import re
+import struct
 
 from cairn_process import free_port
+from command_line import Cli
 from group_wire import Group
+from protection import client_settings, write_properties
 from released import HERE, TIERED
 from share_streams_wire import NewerGroup
+from waiting import WAIT_SECONDS
 from wire import Client
 
 STOPS = ("clean", "killed")
@@ -16,11 +20,25 @@ RECORDS = 1000
 USER, PASSWORD = "alice", "wonder"
 
 MOVED_PARTITIONS = 4
+PATIENT = ("--timeout", WAIT_SECONDS)  # options of `cairn`
 
 
 def journaled_partitions(commit):
     """Enough for every shard to write to a shared journal."""
     return range(6 if commit in TIERED else 1)
+
+
+def overlapping_records(node):
+    """The journals' records whose write began before an earlier one was durable. Only version 4 has such records."""
+    found = []
+    for journal in (file.read_bytes() for file in node.directory.glob("data/cairn-journal-*")):
+        magic, version, block_size, _, salt = struct.unpack_from(">8siiiq", journal)
+        assert magic == b"CAIRNJNL" and version >= 4, (magic, version)
+        for at in range(8192, len(journal), block_size):
+            length, record_salt, overlap = struct.unpack_from(">iqB", journal, at + 4)
+            if record_salt == salt and overlap:
+                found.append(journal[at:at + length])
+    return found
 
 
 def remote_objects(node):
@@ -38,6 +56,16 @@ def read_tiered(cli):
             for isolation in ("committed", "uncommitted")}
 
 
+def check_security(node):
+    def cli_with(password):
+        settings = client_settings("SASL_PLAINTEXT", "SCRAM-SHA-512", user=USER, password=password)
+        properties = write_properties(node.directory / "client.properties", settings)
+        return Cli(f"127.0.0.1:{node.sasl_port}", *PATIENT, "--command-config", properties)
+    cli_with(PASSWORD)("produce", "allowed", stdin="one\n")
+    assert "TOPIC_AUTHORIZATION_FAILED" in cli_with(PASSWORD).attempt("produce", "rolled", stdin="one\n").stderr
+    assert "SASL_AUTHENTICATION_FAILED" in cli_with("wrong").attempt("produce", "allowed", stdin="one\n").stderr
+
+
 def form_pair(cluster):
     """The first of two nodes is the only controller."""
     first, second = cluster.nodes
@@ -51,10 +79,10 @@ def archive_of(commit, stop):
     return HERE / f"stored/{commit}-{stop}.tar.xz"
 
 
-def configure(node, settings):
-    """Replaces the node's settings, and fills in its directory and ports."""
+def configure(node, settings, **fields):
+    """Replaces the node's settings, and fills in its directory and ports, or these fields."""
     node.sasl_port = free_port()
-    node.settings = {key: str(value).format_map(vars(node)) for key, value in settings.items()}
+    node.settings = {key: str(value).format_map(vars(node) | fields) for key, value in settings.items()}
 
 
 def portable(node, outputs):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Today's programs open the log directories that each release wrote, after a clean stop and after SIGKILL, with all their records,
-offsets, settings, transactions, users, ACLs, quotas, groups, remote objects and moves in progress. store_release.py
-wrote the archives."""
+offsets, settings, transactions, users, ACLs, quotas, groups, remote objects, owner marks, strays, profiles and moves in progress.
+store_release.py wrote the archives."""
 import json
 
 import pytest
@@ -9,21 +9,21 @@ import pytest
 from archives import unpack
 from command_line import Cli
 from log_files import batches_of
-from protection import client_settings, write_properties
-from released import JOURNALED, RELEASES, SECURED, TIERED, assert_contained, assert_continues, outputs_of, read, read_topic
+from released import BACKED_UP, JOURNALED, RELEASES, SECURED, TIERED, assert_contained, assert_continues, outputs_of, read, read_topic
 from resizing import await_report, await_rest, loads, set_rate
 from stored_data import (
     MOVED_PARTITIONS,
-    PASSWORD,
+    PATIENT,
     RECORDS,
     STOPS,
-    USER,
     archive_of,
+    check_security,
     configure,
     describe_groups,
     form_pair,
     journaled_partitions,
     newer_groups,
+    overlapping_records,
     portable,
     read_tiered,
     remote_objects,
@@ -32,6 +32,11 @@ from stored_data import (
 from waiting import eventually, wait_for_records, wait_until
 
 pytestmark = pytest.mark.seconds(20)
+
+
+@pytest.fixture
+def cli(cluster):
+    return Cli(cluster.bootstrap, *PATIENT)
 
 
 def check_transactions(cli, open_producer):
@@ -43,15 +48,6 @@ def check_transactions(cli, open_producer):
     cli("produce", "transactions", "--transactional-id", "open", stdin="after\n")
     wait_for_records(lambda: committed() == ["committed", "after"], "the read of only the committed records")
     assert cli.json("transaction", "describe", "open")[0]["producer_id"] == open_producer
-
-
-def check_security(node):
-    def cli_with(password):
-        settings = client_settings("SASL_PLAINTEXT", "SCRAM-SHA-512", user=USER, password=password)
-        return Cli(f"127.0.0.1:{node.sasl_port}", "--command-config", write_properties(node.directory / "client.properties", settings))
-    cli_with(PASSWORD)("produce", "allowed", stdin="one\n")
-    assert "TOPIC_AUTHORIZATION_FAILED" in cli_with(PASSWORD).attempt("produce", "rolled", stdin="one\n").stderr
-    assert "SASL_AUTHENTICATION_FAILED" in cli_with("wrong").attempt("produce", "allowed", stdin="one\n").stderr
 
 
 def check_groups(node, expected):
@@ -78,6 +74,37 @@ def check_remote_metadata_is_internal(cli, released_list):
     assert_contained(released | {"internal": True}, today)
 
 
+def stray_files(node):
+    return {file.name: file.read_bytes() for file in node.directory.glob("data/orphan-0.*-stray/*")}
+
+
+def owner_mark(file):
+    return json.loads(file.read_text().splitlines()[0])
+
+
+def check_owner(node, cli, released_mark, released_history):
+    """The unpacked files are a copy of the cluster, so the mark names another owner until the copy claims the store."""
+    def claim(*options):
+        return eventually(lambda: cli.json("tiering", "claim", *options))
+
+    def foreign_periods():
+        return cli.json("config", "get", "broker", "default", "cairn.remote.storage.foreign.periods")[0]["value"]
+    periods = foreign_periods()
+    assert periods.endswith(f"-{released_mark['claim']}")
+    planned = claim("--dry-run")
+    assert planned["result"] == "planned" and released_mark["brokers"][0]["site"]["addresses"][0] in planned["previous_owner"]
+    claim()
+    wait_until(lambda: claim("--dry-run")["result"] == "unchanged", "the claim")
+    assert foreign_periods() == periods, "the stored claim was not recognized as this cluster's"
+    history = (node.directory / "data/cairn-store-owner").read_text()
+    assert released_history["brokers"] and all(start["incarnation"] in history for start in released_history["brokers"])
+
+
+def check_protection(cli):
+    for topic in ("rolled", "plain-zstd"):
+        assert "POLICY_VIOLATION" in cli.attempt("topic", "delete", topic).stderr
+
+
 def check_uploads(node, cli, released_objects, expected):
     """New segments are uploaded after those of the release, which stay as they are."""
     local_start = tiers_of(cli)["local_start"]
@@ -94,14 +121,20 @@ def check_uploads(node, cli, released_objects, expected):
 @pytest.mark.cluster(start=False)
 @pytest.mark.parametrize("stop", STOPS)
 @pytest.mark.parametrize("commit", RELEASES)
-def test_the_stored_directory_opens_whole(node, cli, commit, stop):
+def test_the_stored_directory_opens_whole(node, cli, monkeypatch, commit, stop):
     unpack(archive_of(commit, stop), node.directory)
     expected = json.loads((node.directory / "expected.json").read_text())
     if commit in JOURNALED and stop == "killed":
         for partition in journaled_partitions(commit):
             written = sum(line.startswith(f"{partition} ") for line in expected["journaled"])
             assert len(batches_of(node.directory / f"data/journaled-{partition}")) < written, "no record is only in the journal"
-    released_objects = remote_objects(node)
+    released_objects, stray = remote_objects(node), stray_files(node)
+    if commit in BACKED_UP:
+        assert stop == "clean" or any(b"journaled" in record for record in overlapping_records(node))
+        assert stray["cairn-high-watermark"].strip() == b"3"
+        assert any(b"cairn.log.start" in file.read_bytes() for file in node.directory.glob("data/__remote_log_metadata-*/*.log"))
+        marks = [owner_mark(next(node.directory.glob(name))) for name in ("store/cairn-owner-*", "data/cairn-store-owner")]
+        monkeypatch.setenv("XDG_CONFIG_HOME", str(node.directory / "config"))
     configure(node, expected["settings"])
     node.start()
     assert read(cli, RECORDS) == expected["records"]
@@ -117,9 +150,13 @@ def test_the_stored_directory_opens_whole(node, cli, commit, stop):
     assert_contained(expected["outputs"], portable(node, outputs_of(cli, expected["outputs"])))
     if commit in JOURNALED:
         check_groups(node, expected["groups"])
+    if commit in BACKED_UP:
+        check_protection(cli)
+        check_owner(node, cli, *marks)
     if commit in TIERED:
         check_uploads(node, cli, released_objects, expected["tiered"])
     assert_continues(node, cli, RECORDS)
+    assert stray_files(node) == stray
 
 
 @pytest.mark.cluster(size=2, start=False)
@@ -131,6 +168,9 @@ def test_the_balancer_continues_the_stored_drain(cluster, cli, commit):
                       for move in report["in_progress"] if move["partition"] != 1)
     unpack(archive_of(commit, "balancing"), cluster.directory)
     expected = json.loads((cluster.directory / "expected.json").read_text())
+    if commit in BACKED_UP:
+        metadata = b"".join(batches_of(cluster.directory / "1/data/__cluster_metadata-0").values())
+        assert all(name in metadata for name in (b"cairn.handover", b"cairn.early.fetch", b"cairn.balancer.file.settle.ms"))
     form_pair(cluster)
     cluster.start()
     report = await_report(cli, lambda report: report["mode"] != "unavailable", "the balancer")
@@ -140,6 +180,6 @@ def test_the_balancer_continues_the_stored_drain(cluster, cli, commit):
     set_rate(cli, 100_000_000)
     await_rest(cli, lambda report: loads(report) == {1: MOVED_PARTITIONS, 2: 0})
     cluster.nodes[1].stop()
-    found = read_topic(Cli(cluster.nodes[0].bootstrap), "moved")
+    found = read_topic(Cli(cluster.nodes[0].bootstrap, *PATIENT), "moved")
     assert [line.rstrip(".") for line in found] == expected["records"]
     assert {len(line.split()[-1]) for line in found} == {4000}

@@ -16,8 +16,20 @@ from cmake_projects import build_against
 from command_line import Cli
 from left_open import Producer
 from protection import cairn_as, write_properties
-from released import RELEASES, SECURED, assert_contained, assert_continues, fill, lines, outputs_of, programs_of, read, sources_of
-from waiting import WAIT_SECONDS, wait_for_records, wait_until
+from released import (
+    BACKED_UP,
+    RELEASES,
+    SECURED,
+    assert_contained,
+    assert_continues,
+    fill,
+    lines,
+    outputs_of,
+    programs_of,
+    read,
+    sources_of,
+)
+from waiting import WAIT_SECONDS, eventually, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(300), pytest.mark.cluster(start=False)]
 RECORDS = 3000
@@ -60,6 +72,18 @@ def test_transactions_open_whole(cluster, node, cli, commit):
     cli("produce", "t", "--transactional-id", "open", stdin="after\n")  # aborts the open transaction
     wait_for_records(lambda: cli("consume", "t", "--exit", "--isolation", "committed").split() == ["committed", "after"],
                      "the read of only the committed records")
+
+
+@pytest.mark.parametrize("commit", BACKED_UP)
+def test_a_node_still_owns_its_remote_store(cluster, node, cli, commit):
+    """An archive cannot show this, because unpacked files count as a copy of the cluster."""
+    store = node.directory / "store"
+    store.mkdir()
+    node.settings["cairn.remote.storage.url"] = f"file://{store}"
+    start_release(cluster, commit)("topic", "create", "tiered", "-c", "remote.storage.enable=true")
+    wait_until(lambda: any(not file.suffix for file in store.glob("cairn-owner-*")), "the owner mark")
+    upgrade(node, Cairn.kill)
+    assert eventually(lambda: cli.json("tiering", "claim", "--dry-run"))["result"] == "unchanged"
 
 
 @pytest.mark.cluster(size=3)
