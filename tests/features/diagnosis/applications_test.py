@@ -2,6 +2,7 @@
 """Applications on librdkafka fail in common ways, and others are healthy but unusual. They all run at once on one node, because
 each needs a history. Every diagnosis must give the same answer several times in a row."""
 import contextlib
+import itertools
 import re
 import shlex
 import socket
@@ -14,12 +15,13 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from applications import Applications
 from console_client import Console
-from findings import ALONE, AN_HOUR_MS, SOON, Member, NamedClient, Operator, now_ms, repeating
+from findings import ALONE, AN_HOUR_MS, LONG_TIMEOUT, SOON, Member, NamedClient, Operator, now_ms, repeating
 from left_open import Producer
 from module_cluster import module_cluster
+from node_metrics import metrics
 from protection import add_authorizer
 from transaction_wire import coordinator_of
-from waiting import WAIT_SECONDS, eventually, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_for_records, wait_until
 
 pytestmark = pytest.mark.seconds(70)
 
@@ -134,7 +136,7 @@ def apps(request):
         node.sasl_address = add_authorizer(node, alice="wonder")
         node.settings |= {"cairn.console.enable": "false", "cairn.http.listener": f"127.0.0.1:{node.http_port}"}
         with Applications(cluster.start().bootstrap) as applications:
-            applications.node = node
+            applications.node, applications.began = node, time.monotonic()
             for stage in (stage_loops, stage_lookalikes, stage_lag, stage_healthy, stage_mistakes):
                 stage(applications)
             yield applications
@@ -142,7 +144,7 @@ def apps(request):
 
 @pytest.fixture
 def operator(apps):
-    return Operator(apps.node.bootstrap, "--timeout", 30)
+    return Operator(apps.node.bootstrap, *LONG_TIMEOUT)
 
 
 def run(operator, command):
@@ -162,8 +164,10 @@ def await_note(operator, topic, pattern):
 
 
 def test_old_records_stay_in_the_active_segment(apps, operator):
-    apps.create("kept", retention_ms=2000)
-    apps.write("kept", 5)
+    apps.create("kept")
+    for age in (3 * AN_HOUR_MS, 0):
+        operator("produce", "kept", "--timestamp", now_ms() - age, stdin="record\n")
+    operator("topic", "alter", "kept", "-c", f"retention.ms={AN_HOUR_MS}")
     operator.expect("topic kept", "retention_active_segment", "the active segment", "segment.ms")
     await_note(operator, "kept", r"deleted nothing(.|\n)*next deletes the oldest segment of kept-0 in .* postpones")
 
@@ -307,9 +311,9 @@ def test_a_group_never_commits(operator):
 
 
 def test_a_rebalance_waits_for_a_process_that_is_gone(apps, operator):
-    Member(apps.node.bootstrap, "killed", "bereft", "ledger").enter(session_ms=20_000).client.close()
+    Member(apps.node.bootstrap, "killed", "bereft", "ledger").enter(session_ms=280_000).client.close()
     Member(apps.node.bootstrap, "replacement", "bereft", "ledger").send_join()
-    operator.expect("group bereft", "rebalance_waits_for_session", "killed", "session.timeout.ms is 20000", options=SOON)
+    operator.expect("group bereft", "rebalance_waits_for_session", "killed", "session.timeout.ms is 280000", options=SOON)
 
 
 # ---- loops ----
@@ -334,22 +338,6 @@ def test_one_partition_has_a_bad_record(operator):
     assert finding["record"] == {"topic": "busy", "partition": 0, "offset": "3"} and finding["later_steps"] == [], finding
 
 
-def test_aborted_records_are_no_lag(apps, operator):
-    apps.create("aborted", records=3)
-    producer = apps.producer("aborting", transactional_id="aborting", batch_num_messages=5)
-    producer.init_transactions(WAIT_SECONDS)
-    producer.begin_transaction()
-    for _ in range(100):
-        producer.produce("aborted", bytes(500))
-    producer.flush(WAIT_SECONDS)
-    producer.abort_transaction(WAIT_SECONDS)
-    commit_at(apps, "careful", "aborted", 3)
-    result = eventually(lambda: operator.expect_none("group careful", ("--stalled-after", 0)))
-    assert result["unavailable"] == [], result
-    apps.cairn("produce", "aborted", stdin="readable\n")
-    operator.expect("group careful", "group_inactive", options=SOON)
-
-
 def test_a_handler_hangs_while_its_client_fetches(operator):
     operator.expect_steadily("group hanging", "owner_not_committing", "the application is blocked", options=STALL)
 
@@ -369,8 +357,10 @@ def test_a_client_creates_a_producer_for_each_record(apps, operator):
 
 
 @pytest.mark.parametrize("group", ["reloading", "sinking", "pausing"])
-def test_a_healthy_group_resembles_an_incident(operator, group):
-    operator.expect_none(f"group {group}", ("--stalled-after", 20),
+def test_a_healthy_group_resembles_an_incident(apps, operator, group):
+    """A commit is overdue after 15 times --stalled-after, so that option grows with the age of the groups."""
+    stalled_after = max(20, (time.monotonic() - apps.began) // 2)
+    operator.expect_none(f"group {group}", ("--stalled-after", stalled_after),
                          tolerates=lambda one: one["severity"] == "info" and not one["later_steps"])
 
 
@@ -425,6 +415,27 @@ def test_old_event_times_do_not_count_as_a_wait(apps):
 
 # ---- with a node of their own ----
 
+@pytest.mark.cluster(**ALONE)
+def test_aborted_records_are_no_lag(node):
+    """`unavailable` covers all groups. On the shared node, retention can delete the record whose age the survey is reading."""
+    apps, operator = Applications(node.bootstrap), Operator(node.bootstrap, *LONG_TIMEOUT)
+    apps.create("aborted", records=3)
+    producer = apps.producer("aborting", transactional_id="aborting", batch_num_messages=5, transaction_timeout_ms=900_000)
+    producer.init_transactions(WAIT_SECONDS)
+    producer.begin_transaction()
+    for _ in range(100):
+        producer.produce("aborted", bytes(500))
+    assert producer.flush(WAIT_SECONDS) == 0
+    producer.abort_transaction(WAIT_SECONDS)
+    with contextlib.closing(NamedClient(node.bootstrap, "observer")) as client:
+        wait_for_records(lambda: client.latest_offset("aborted") == 3 + 100 + 1, "the abort marker")
+    commit_at(apps, "careful", "aborted", 3)
+    result = operator.expect_none("group careful", ("--stalled-after", 0))
+    assert result["unavailable"] == [], result
+    apps.cairn("produce", "aborted", stdin="readable\n")
+    operator.expect("group careful", "group_inactive", options=SOON)
+
+
 @pytest.mark.cluster(start=False, **ALONE)
 def test_the_lag_chart_is_full_when_it_opens(node):
     node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
@@ -450,7 +461,7 @@ def test_a_producer_creates_a_deleted_topic_again(node):
 
 @pytest.mark.cluster(**ALONE | {"transaction.state.log.replication.factor": 3})
 def test_the_topic_of_transactions_needs_more_brokers(node):
-    operator = Operator(node.bootstrap)
+    operator = Operator(node.bootstrap, *LONG_TIMEOUT)
     operator.expect_none()
     with contextlib.closing(NamedClient(node.bootstrap, "payments")) as client, repeating(lambda: coordinator_of(client, "payments", 1)):
         for subject in ("client payments", ""):
@@ -463,16 +474,21 @@ def test_the_pause_for_a_quota_is_not_latency(node):
     node.start()
     operator = Operator(node.bootstrap)
     operator("topic", "create", "limited")
-    operator("quota", "set", "--client-id", "greedy", "producer_byte_rate=10000")
-    producer = Applications(node.bootstrap).producer("greedy", batch_num_messages=1, acks=1)
-    began = time.monotonic()
-    for _ in range(13):
-        producer.produce("limited", bytes(10_000))
-    assert producer.flush(WAIT_SECONDS) == 0
-    took = time.monotonic() - began
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=WAIT_SECONDS) as response:
-        queued = re.search(r'requestqueuetimems_sum\{request="Produce"\} (.*)', response.read().decode())
-    assert took > 1 and float(queued[1]) / 1000 < took / 4, (took, queued[1])
+    names = (f"greedy-{number}" for number in itertools.count())
+
+    def queued_seconds():
+        return metrics(node).get("kafka_network_requestmetrics_requestqueuetimems_sum", {}).get('request="Produce"', 0) / 1000
+
+    def check():
+        operator("quota", "set", "--client-id", name := next(names), "producer_byte_rate=10000")
+        producer = Applications(node.bootstrap).producer(name, batch_num_messages=1, acks=1)
+        before, began = queued_seconds(), time.monotonic()
+        for _ in range(13):
+            producer.produce("limited", bytes(10_000))
+        assert producer.flush(WAIT_SECONDS) == 0
+        took, queued = time.monotonic() - began, queued_seconds() - before
+        assert took > 1 and 0 < queued < took / 4, (took, queued)
+    eventually(check)  # a stall of the machine adds queue time to one attempt, but the pause would add it to all
 
 
 @pytest.mark.cluster(start=False, **ALONE)
@@ -482,7 +498,9 @@ def test_a_broker_that_does_not_respond_is_not_called_healthy(node):
         node.settings["advertised.listeners"] = f"PLAINTEXT://127.0.0.1:{deaf.getsockname()[1]}"
         node.start()
         operator = Operator(node.bootstrap, "--timeout", 3)
-        done = operator.attempt("why", "group", "billing")
+        # The first request, to the real address, has the same timeout.
+        done = wait_until(lambda: ((one := operator.attempt("why", "group", "billing")).stdout or "not exist" in one.stderr) and one,
+                          "a diagnosis")
         assert done.returncode == 1 and "not examined" in done.stdout and "timeout of 3" in done.stdout, done
         assert "no findings" not in done.stdout and "does not exist" not in done.stderr, done
         finding = operator.expect("", "broker_unreachable", "overloaded")

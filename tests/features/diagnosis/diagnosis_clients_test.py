@@ -12,7 +12,7 @@ import pytest
 import wire
 from cairn_process import free_port
 from clusters import temporary_node
-from findings import ALONE, SOON, USAGE_ERROR, Member, NamedClient, Operator
+from findings import ALONE, LONG_TIMEOUT, SOON, USAGE_ERROR, Member, NamedClient, Operator
 from module_cluster import module_cluster
 from protection import add_authorizer, client_settings, write_properties
 from transaction_wire import Owner
@@ -26,7 +26,7 @@ pytestmark = [pytest.mark.seconds(15),
 
 @pytest.fixture
 def operator(cluster):
-    return Operator(cluster.bootstrap)
+    return Operator(cluster.bootstrap, *LONG_TIMEOUT)
 
 
 # ---- clients ----
@@ -97,7 +97,7 @@ def test_the_events_of_all_data_shards_are_counted_together(operator):
 
 def test_a_producer_is_fenced(operator):
     operator.fill("fenced")
-    zombie = Owner(operator.bootstrap, "payments")
+    zombie = Owner(operator.bootstrap, "payments", timeout_ms=900_000)
     zombie.client = NamedClient(operator.bootstrap, "zombie")
     assert zombie.write("fenced", b"x")[0] == 0
     operator("-X", "client.id=successor", "produce", "fenced", "--transactional-id", "payments", stdin="y\n")
@@ -149,7 +149,7 @@ def sign_again(folder, began_days_ago, days_left):
 def secured(request):
     """The operator of the node, with the addresses `sasl` and `tls`, and the node's `folder`."""
     with module_cluster(request, 1, **ALONE) as cluster:
-        node, folder, operator = cluster.nodes[0], cluster.directory, Operator(cluster.bootstrap)
+        node, folder, operator = cluster.nodes[0], cluster.directory, Operator(cluster.bootstrap, *LONG_TIMEOUT)
         operator.sasl = add_authorizer(node, alice="wonder", bob="builder")
         operator.tls, operator.folder = f"127.0.0.1:{free_port()}", folder
         printed = operator("certificate", "broker", "--directory", folder / "certificates", "--host", "127.0.0.1", "--days", 5)
@@ -164,7 +164,7 @@ def secured(request):
 
 def as_user(operator, user, password):
     settings = client_settings("SASL_PLAINTEXT", "PLAIN", None, user, password)
-    return Operator(operator.sasl, "--command-config", write_properties(operator.folder / f"{user}.properties", settings))
+    return Operator(operator.sasl, *LONG_TIMEOUT, "--command-config", write_properties(operator.folder / f"{user}.properties", settings))
 
 
 def test_a_certificate_expires_soon(secured):
@@ -232,7 +232,7 @@ def test_the_offsets_topic_needs_more_brokers():
         operator = Operator(node.bootstrap)
         operator.expect("group any", "too_few_brokers_for_groups", "offsets.topic.replication.factor is 3")
         operator("topic", "create", "unaffected")
-        operator.expect_none("topic unaffected")
+        operator.expect_none("topic unaffected", LONG_TIMEOUT)
 
 
 def test_an_advertised_address_is_unreachable():

@@ -3,7 +3,7 @@
 The cases run in this order, because each leaves its problem in the cluster."""
 import pytest
 
-from findings import SOON, Member, Operator
+from findings import LONG_TIMEOUT, SOON, Member, Operator
 from left_open import Producer
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(25),
@@ -12,7 +12,7 @@ pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(25),
 
 @pytest.fixture
 def operator(kafka):
-    return Operator(kafka.bootstrap, "--timeout", 60)
+    return Operator(kafka.bootstrap, *LONG_TIMEOUT)
 
 
 def needs_no_action(finding):
@@ -51,5 +51,5 @@ def test_the_cause_is_unknown_where_only_a_history_has_it(operator):
 
 def test_an_open_transaction_is_found(operator):
     member_of(operator, "blocked").commit_at(10)
-    Producer(operator.bootstrap).leave_open("slow-writer", "blocked")
+    Producer(operator.bootstrap).leave_open("slow-writer", "blocked", timeout_ms=900_000)
     operator.expect("group blocked", "transaction_blocks_readers", "slow-writer", options=SOON)

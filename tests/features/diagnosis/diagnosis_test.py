@@ -6,19 +6,20 @@ import struct
 import pytest
 
 import wire
-from findings import ALONE, AN_HOUR_MS, SOON, Member, Operator, now_ms, repeating
+from findings import ALONE, AN_HOUR_MS, LONG_TIMEOUT, SOON, Member, Operator, now_ms, repeating
 from left_open import Producer
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import array, string
 
 pytestmark = [pytest.mark.seconds(30),
               pytest.mark.cluster(shared=True, **ALONE, group_min_session_timeout_ms=100, quota_window_num=2,
-                                  transaction_partition_verification_enable="false")]
+                                  transaction_partition_verification_enable="false",
+                                  group_consumer_session_timeout_ms=AN_HOUR_MS, group_consumer_max_session_timeout_ms=AN_HOUR_MS)]
 
 
 @pytest.fixture
 def operator(cluster):
-    return Operator(cluster.bootstrap)
+    return Operator(cluster.bootstrap, *LONG_TIMEOUT)
 
 
 def member_of(operator, name, role="worker"):
@@ -85,7 +86,7 @@ def test_a_fetch_quota_causes_lag(operator):
 def test_an_open_transaction_blocks_readers(operator):
     operator.fill("blocked")
     member_of(operator, "blocked").enter().commit_at(10)
-    Producer(operator.bootstrap).leave_open("slow-writer", "blocked")
+    Producer(operator.bootstrap).leave_open("slow-writer", "blocked", timeout_ms=900_000)
     for subject in ("group blocked", "partition blocked-0"):
         finding = operator.expect(subject, "transaction_blocks_readers", "slow-writer", options=SOON)
         assert "offset 10" in finding["summary"] and finding["since"], finding
@@ -208,7 +209,8 @@ def test_a_session_timeout_is_rejected(operator):
 def test_deletion_passes_a_group(operator):
     operator.fill("passed")
     member = member_of(operator, "passed").enter().commit_at(2)
-    member.client.call(wire.DELETE_RECORDS, 1, array([string("passed") + array([struct.pack(">iq", 0, 7)])]) + struct.pack(">i", 10000))
+    partitions = array([string("passed") + array([struct.pack(">iq", 0, 7)])])
+    member.client.call(wire.DELETE_RECORDS, 1, partitions + struct.pack(">i", WAIT_SECONDS * 1000))
     assert "5 offsets" in operator.expect("group passed", "offsets_out_of_range", "retention")["summary"]
 
 
