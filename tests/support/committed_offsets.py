@@ -5,12 +5,13 @@ import time
 
 import confluent_kafka
 
-ATTEMPTS = 60
+from waiting import WAIT_SECONDS
 
 
 def assign_at_committed(consumer, partitions):
     """An on_assign callback. librdkafka does not repeat its own OffsetFetch after NOT_COORDINATOR, and then never fetches."""
-    for _ in range(ATTEMPTS if partitions else 0):
+    deadline = time.monotonic() + WAIT_SECONDS
+    while partitions and time.monotonic() < deadline:
         with contextlib.suppress(confluent_kafka.KafkaException):
             committed = consumer.committed(partitions, timeout=2)
             if not any(one.error for one in committed):

@@ -77,7 +77,8 @@ class AnyTool:
 
 @pytest.mark.cluster(size=3, min_insync_replicas=1, offsets_topic_num_partitions=1, transaction_state_log_num_partitions=1,
                      share_coordinator_state_topic_num_partitions=1, offsets_topic_replication_factor=2,
-                     transaction_state_log_replication_factor=2, share_coordinator_state_topic_replication_factor=2)
+                     transaction_state_log_replication_factor=2, share_coordinator_state_topic_replication_factor=2,
+                     broker_session_timeout_ms=90_000)
 def test_a_dry_run_changes_nothing_in_a_cluster(cluster, cli, folder):
     cairn = AnyTool(cli)
     for topic in ("still", "moving"):

@@ -102,7 +102,7 @@ def test_a_reset_that_fails_in_part_prints_what_it_has_changed(cli):
     assert cli.json("group", "reset", "g", "--to", "beginning", code=1) == [{"topic": "free", "partition": 0, "from": 1, "to": 0}]
 
 
-@pytest.mark.cluster(shared=False, size=3)
+@pytest.mark.cluster(shared=False, size=3, broker_session_timeout_ms=90_000)
 def test_a_partition_without_a_leader_is_not_idle(cluster, cli):
     cli("topic", "create", "spread", "--assign", 1, "--assign", 3)
     cli("produce", "spread", "--partitioner", "round-robin", stdin="a\nb\n")
