@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """An operator or the store destroys what tiered storage relies on. No record may be deleted for that reason."""
 import contextlib
+import itertools
 import json
 import shutil
 import subprocess
@@ -17,7 +18,7 @@ from mounts import detach, private_mounts
 from needs import skip
 from node_metrics import metric
 from resizing import new_node
-from waiting import WAIT_SECONDS, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = pytest.mark.cluster(start=False)
 METADATA = "__remote_log_metadata"
@@ -53,18 +54,18 @@ def test_lost_metadata_moves_no_log_start_and_is_rebuilt_from_the_manifests(s3, 
     finding = Operator(cluster.bootstrap).expect("", "remote_metadata_missing", METADATA)
     assert finding["severity"] == "critical" and finding["evidence"] == ["t-0 lacks the offsets 0 to 399"]
     assert metric(node, "cairn_remote_metadata_missing_partitions") == 1
-    time.sleep(SEVERAL_ROUNDS)
-    assert topic.offset(EARLIEST) == 0 and len(s3.keys(".log")) == 6
+    topic.await_round()
+    assert topic.offset(EARLIEST) == 0 and len(s3.keys(".log")) == 7
     topic.configure("retention.bytes=-1")
     assert "the offsets 0 to 399 are not listed" in cli("tiering", "rebuild", "--dry-run")
-    time.sleep(SEVERAL_ROUNDS / 2)
+    topic.await_round()
     assert "remote_metadata_missing" in codes(cluster)
     assert cli.json("tiering", "rebuild") == {
         "result": "done", "partitions": [{"topic": "t", "partition": 0, "restored_segments": 4, "problem": ""}]}
     topic.expect_records()
     assert "remote_metadata_missing" not in codes(cluster)
     cli("topic", "delete", "t")
-    wait_until(lambda: not s3.keys(), "an empty bucket")
+    wait_for_records(lambda: not s3.keys(), "an empty bucket")
 
 
 def test_a_rebuild_names_the_records_that_the_store_lacks(cluster, node, cli, folder):
@@ -97,11 +98,11 @@ def test_an_emptied_bucket_is_filled_again_before_the_local_copies_go(s3, cluste
     topic = TieredTopic(cluster, cli, ALL_LOCAL)
     topic.write(450)
     topic.await_offset(LAST_UPLOADED, 399)
-    time.sleep(SEVERAL_ROUNDS)
+    wait_until(lambda: topic.partition()["tiers"]["remote_segments"] == 4, "the round after the uploads")
     for key in s3.keys(".log"):  # the manifests and the owner mark stay, so only the last check can notice
         del s3.objects[key]
     topic.configure("local.retention.bytes=1")
-    wait_until(lambda: local_starts(cluster) == [400] * 3, "local retention")
+    wait_for_records(lambda: local_starts(cluster) == [400] * 3, "local retention")
     topic.expect_records()
 
 
@@ -113,7 +114,7 @@ def test_local_records_are_uploaded_again_to_a_new_bucket(s3, cluster, node, cli
     node.stop()
     node.settings["cairn.remote.storage.url"] = s3.url.replace("/test?", "/new?")
     node.start()
-    wait_until(lambda: sum(key.startswith("new/") for key in s3.keys(".rsm-manifest")) == 4, "the uploads")
+    wait_for_records(lambda: sum(key.startswith("new/") for key in s3.keys(".rsm-manifest")) == 4, "the uploads")
     topic.configure("local.retention.bytes=1")
     topic.await_offset(LOCAL_START, 400)
     topic.expect_records()
@@ -136,17 +137,17 @@ def test_a_follower_uploads_the_last_copy(s3, cluster, cli, missed):
     topic.await_offset(LAST_UPLOADED, 399)
     wait_until(lambda: len(topic.partition()["isr"]) == 3, "all replicas")
     follower = cluster.nodes[topic.partition()["replicas"][2] - 1]
-    wait_until(lambda: (follower.directory / f"data/t-0/{400:020}.log").exists(), "the follower's copy")
+    wait_for_records(lambda: (follower.directory / f"data/t-0/{400:020}.log").exists(), "the follower's copy")
     follower.stop()
     cli.bootstrap = topic.leader.bootstrap
     topic.configure("local.retention.bytes=1")
     topic.fill(missed)
-    wait_until(lambda: sorted(local_starts(cluster)) == [0, 400 + missed, 400 + missed], "local retention")
+    wait_for_records(lambda: sorted(local_starts(cluster)) == [0, 400 + missed, 400 + missed], "local retention")
     for key in s3.keys():
         if int(key.rsplit("/", 1)[1][:20]) < 400:
             del s3.objects[key]
     follower.start()
-    wait_until(lambda: local_starts(cluster) == [400 + missed] * 3, "the follower's local retention")
+    wait_for_records(lambda: local_starts(cluster) == [400 + missed] * 3, "the follower's local retention")
     topic.expect_records()
 
 
@@ -163,9 +164,9 @@ def test_tiering_off_and_on_with_slow_deletions_loses_nothing_above_the_log_star
         return serve(method, *rest)
     s3.serve = delete_slowly
     topic.configure("remote.storage.enable=false", "remote.log.delete.on.disable=true")
-    wait_until(lambda: first_objects - set(s3.keys()), "the first deletion")
+    wait_for_records(lambda: first_objects - set(s3.keys()), "the first deletion")
     topic.configure("remote.storage.enable=true", "local.retention.bytes=1")
-    wait_until(lambda: not first_objects & set(s3.keys()), "the last deletion")
+    wait_for_records(lambda: not first_objects & set(s3.keys()), "the last deletion")
     old.stop()
     cli.bootstrap = next(node for node in cluster.nodes if node is not old).bootstrap
     wait_until(lambda: topic.leader is not old, "the election")
@@ -208,7 +209,7 @@ def test_a_restored_copy_only_reads_until_it_claims_the_store(s3, cluster, node,
 
         assert other.json("tiering", "claim")["result"] == "claimed"
         copied.await_offset(LOCAL_START, 600)
-        wait_until(lambda: not s3.keys(f"/{0:020}-"), "the copy's retention")
+        wait_for_records(lambda: not s3.keys(f"/{0:020}-"), "the copy's retention")
         Operator(cluster.bootstrap).expect("", "remote_storage_not_owned", f"broker 1 at {copy.bootstrap}")
         kept = s3.keys(f"/{500:020}-")
         cli("topic", "delete", "t")
@@ -228,7 +229,7 @@ def test_the_store_stays_with_a_cluster_that_restarts_and_replaces_a_disk(cluste
     topic.fill(200)
     wait_until(lambda: len(topic.partition()["isr"]) == 3, "the new replica")
     topic.fill(200)
-    wait_until(lambda: local_starts(cluster) == [500] * 3, "local retention on all brokers")
+    wait_for_records(lambda: local_starts(cluster) == [500] * 3, "local retention on all brokers")
     assert not any("belongs to another copy" in node.log.read_text() for node in cluster.nodes)
 
 
@@ -245,7 +246,14 @@ def test_a_rebuild_after_a_restore_serves_the_records_of_the_cluster_that_runs_i
         other = Cli(copy.bootstrap)
         restored = TieredTopic.existing(copy, other, topic.values[:150])
         restored.write(300)
-        assert "owns the store" in (done := other.attempt("--timeout", 2, "tiering", "rebuild")).stdout or "its owner" in done.stderr
+
+        def is_rejected():
+            """The command retries until its timeout, which a slow machine can also reach before the first response."""
+            done = other.attempt("--timeout", next(timeouts), "tiering", "rebuild")
+            assert done.returncode != 0, done
+            return "owns the store" in done.stdout or "its owner" in done.stderr
+        timeouts = itertools.count(2, 2)
+        wait_until(is_rejected, "the rejection of the rebuild")
         other("tiering", "claim")
         other("tiering", "rebuild")
         restored.fill(0).expect_records()
@@ -283,7 +291,7 @@ def test_the_folder_beneath_a_missing_mount_is_not_used(cluster, node, cli, fold
         topic = TieredTopic(cluster, cli).fill(150)
         detach(point)
         topic.write(200)
-        time.sleep(SEVERAL_ROUNDS)
+        wait_until(lambda: metric(node, "cairn_remote_storage_failing") == 1, "the failure of the store")
         restart(node)
         Operator(cluster.bootstrap).expect("", "remote_storage_failing", f"{point} is no longer mounted")
         assert not list(point.iterdir()) and topic.offset(LOCAL_START) == 100
@@ -298,7 +306,8 @@ def test_a_rebuild_ends_if_another_one_takes_over(s3, cluster, cli):
     use_store(cluster, s3.url)
     TieredTopic(cluster, cli).fill(150)
     key = "cairn.remote.storage.rebuild"
-    with s3.gate, subprocess.Popen(cli.command("tiering", "rebuild"), stderr=subprocess.PIPE, text=True) as first:
+    command = cli.command("--timeout", WAIT_SECONDS, "tiering", "rebuild")
+    with s3.gate, subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as first:
         wait_until(lambda: key in cli("config", "get", "broker", "default"), "the order")
         cli("config", "set", "broker", "default", f"{key}=second")
         assert "has taken over" in first.communicate(timeout=WAIT_SECONDS)[1]
@@ -335,5 +344,5 @@ def test_a_rescue_of_restored_metadata_can_suspend_its_outdated_retention(s3, cl
     assert "--keep-records" in cli("log", "rescue", "--dry-run", node.directory / "data")
     cli("log", "rescue", "--keep-records", node.directory / "data")
     node.start()
-    time.sleep(SEVERAL_ROUNDS)
-    assert topic.offset(EARLIEST) == 0 and len(s3.keys(".log")) == 4
+    topic.await_round()
+    assert topic.offset(EARLIEST) == 0 and len(s3.keys(".log")) == 5

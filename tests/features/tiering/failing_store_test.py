@@ -7,7 +7,7 @@ from s3_mock import KEY_ID, SECRET, TOKEN
 from tiered_topics import LAST_UPLOADED, LOCAL_START, QUICK, TieredTopic, restart, use_store
 
 from findings import Operator
-from waiting import WAIT_SECONDS, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import Client
 
 pytestmark = pytest.mark.cluster(start=False)
@@ -66,14 +66,15 @@ def test_while_the_store_is_down_producers_continue_and_nothing_is_deleted(s3, c
     s3.failure = (503, "SlowDown")
     topic.write(300)
     Operator(cluster.bootstrap).expect("", "remote_storage_failing", "503")
-    assert topic.offset(LOCAL_START) == 200 and topic.partition()["tiers"]["backlog_segments"] == 3
+    wait_until(lambda: topic.partition()["tiers"]["backlog_segments"] == 3, "the report of the backlog")
+    assert topic.offset(LOCAL_START) == 200
     client = Client(node.bootstrap)
     assert [value for _, value in client.read_all("t", offset=200)] == topic.values[200:]
     assert first_result(client, 0) == (-1, b"")
     s3.failure = None
     topic.await_offset(LOCAL_START, 500)
     topic.expect_records()
-    wait_until(lambda: len(s3.keys()) == 3 * 5, "a bucket without leftovers")
+    wait_for_records(lambda: len(s3.keys()) == 3 * 5, "a bucket without leftovers")
 
 
 @pytest.mark.tsan

@@ -4,13 +4,13 @@ import contextlib
 import os
 import pathlib
 import struct
-import time
 
 import pytest
 from tiered_topics import EARLIEST, LAST_UPLOADED, LOCAL_START, TieredTopic, delete_records, restart, use_store
 
+from node_metrics import metric
 from transaction_wire import Owner
-from waiting import eventually, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_for_records, wait_until
 from wire import FETCH, Client, array, record_batch, records, string
 
 pytestmark = pytest.mark.cluster(start=False)
@@ -38,8 +38,8 @@ def test_size_retention_after_an_election_counts_each_segment_once(s3, cluster, 
     cli.bootstrap = next(node for node in cluster.nodes if node is not old).bootstrap
     wait_until(lambda: topic.leader is not old, "the election")
     topic.await_offset(LAST_UPLOADED, 399)
-    time.sleep(1)
-    assert topic.offset(EARLIEST) == 0 and starts(s3) == [0, 100, 200, 300]
+    topic.await_round()  # the log now exceeds the limit, but by less than a segment
+    assert topic.offset(EARLIEST) == 0 and starts(s3) == [0, 100, 200, 300, 400]
 
 
 @pytest.mark.cluster(size=3)
@@ -75,13 +75,13 @@ def test_reads_cross_the_gaps_of_a_formerly_compacted_topic(cluster, node, cli):
     def offsets():
         return [int(word) for word in cli("consume", "t", "--exit", "-f", "%o\\n").split()]
     kept = [0, 9, 18, 27, 36, 39, 40, 41]
-    wait_until(lambda: offsets() == kept, "the compaction")
+    wait_for_records(lambda: offsets() == kept, "the compaction")
     topic.configure("cleanup.policy=delete")
     topic.configure("remote.storage.enable=true", "local.retention.bytes=1")
     topic.await_offset(LOCAL_START, 40)
     assert offsets() == kept
     for start in range(40):
-        data = wait_until(lambda at=start: client.fetch("t", 0, at)[2], "a remote read")
+        data = wait_for_records(lambda at=start: client.fetch("t", 0, at)[2], "a remote read")
         assert next(at for at, _, _ in records(data) if at >= start) == next(at for at in kept if at >= start)
 
 
@@ -105,7 +105,7 @@ def test_a_missing_producer_snapshot_is_rebuilt_for_the_upload(s3, cluster, node
 def test_read_committed_downloads_only_the_transaction_indexes_that_have_entries(s3, cluster, node, cli):
     """KAFKA-16780. One aborted transaction ends in a later remote segment, and the other in a local one."""
     topic = TieredTopic(cluster, cli, "internal.segment.bytes=1024")
-    early, late, steady = (Owner(node.bootstrap, name) for name in ("early", "late", "steady"))
+    early, late, steady = (Owner(node.bootstrap, name, timeout_ms=900_000) for name in ("early", "late", "steady"))
     assert early.write("t", b"aborted" * 120)[0] == late.write("t", b"aborted" * 120)[0] == 0
     for number in range(20):
         assert steady.write("t", LARGE)[0] == steady.end(commits=True) == 0
@@ -139,14 +139,15 @@ def test_one_fetch_serves_all_remote_partitions_and_local_ones_do_not_wait(s3, c
         TieredTopic(cluster, cli, name=name).fill(150)
     cli("topic", "create", "local")
     cli("produce", "local", stdin="record\n")
-    node.settings["remote.fetch.max.wait.ms"] = 60_000
+    node.settings["remote.fetch.max.wait.ms"] = endless_ms = 10 * WAIT_SECONDS * 1000
     restart(node)
     client = Client(node.bootstrap)
-    wait_until(lambda: client.fetch("local", 0, 0)[2], "the local partition")
+    wait_for_records(lambda: client.fetch("local", 0, 0)[2], "the local partition")
     with s3.gate:
-        sizes = fetch_sizes(client, ["a", "b", "c", "local"], 60_000)
+        sizes = fetch_sizes(client, ["a", "b", "c", "local"], endless_ms)
+        assert not metric(node, "kafka_server_brokertopicmetrics_remotefetchrequests_total"), "the fetch waited for a remote read to fail"
     assert [name for name, size in sizes.items() if size] == ["local"]
-    wait_until(lambda: all(fetch_sizes(client, "abc", 500).values()), "one response with records of all remote partitions")
+    wait_for_records(lambda: all(fetch_sizes(client, "abc", 500).values()), "one response with records of all remote partitions")
 
 
 def test_more_readers_than_the_cache_has_blocks_for_download_each_byte_about_once(s3, cluster, node, cli):
@@ -156,13 +157,13 @@ def test_more_readers_than_the_cache_has_blocks_for_download_each_byte_about_onc
     client, batch = Client(node.bootstrap), record_batch([bytes(batch_bytes)])
     for partition in list(range(partitions)) * 20:
         wait_until(lambda index=partition: client.produce("t", index, batch)[0] == 0, "a write")
-    wait_until(lambda: not any(path.stat().st_size for path in node.directory.glob("data/t-*/*.log")), "the uploads")
+    wait_for_records(lambda: not any(path.stat().st_size for path in node.directory.glob("data/t-*/*.log")), "the uploads")
     node.settings["cairn.remote.storage.cache.bytes"] = 32 << 20
     restart(node)
     client, s3.sent_bytes = Client(node.bootstrap), 0
     for offset in range(0, 20, 4):
         for partition in range(partitions):
-            wait_until(lambda index=partition, at=offset: client.fetch("t", index, at, 4 * len(batch))[2], "a remote read")
+            wait_for_records(lambda index=partition, at=offset: client.fetch("t", index, at, 4 * len(batch))[2], "a remote read")
     assert s3.sent_bytes < 1.5 * partitions * 20 * batch_bytes
 
 
@@ -191,7 +192,7 @@ def test_uploads_resume_after_the_log_start_has_passed_the_uploaded_records(s3, 
     topic.configure(*PAUSED)
     topic.write(300)
     delete_records(topic.leader, "t", 250)
-    wait_until(lambda: starts(s3) == [], "the deletion of the remote segment")
+    wait_for_records(lambda: starts(s3) == [], "the deletion of the remote segment")
     topic.configure(*RESUMED)
     topic.await_offset(LOCAL_START, 400)
     assert starts(s3) == [250, 300]

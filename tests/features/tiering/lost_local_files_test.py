@@ -7,7 +7,7 @@ from tiered_topics import EARLIEST, LATEST, TieredTopic, delete_records, restart
 
 from cairn_process import start_all
 from findings import Operator
-from waiting import wait_until
+from waiting import wait_for_records, wait_until
 from wire import Client, record_batch
 
 pytestmark = pytest.mark.cluster(start=False)
@@ -30,7 +30,7 @@ def test_a_single_replica_continues_behind_its_remote_records(s3, cluster, node,
     lose_local_files(cluster, topic, end)
     node.start()
     assert (topic.offset(EARLIEST), topic.offset(LATEST)) == (0, 400)
-    finding = Operator(cluster.bootstrap).expect("", "replica_lost_records", "continues behind the remote records", seconds=15)
+    finding = Operator(cluster.bootstrap).expect("", "replica_lost_records", "continues behind the remote records")
     assert "continues at offset 400" in finding["evidence"][0]
     topic.fill(200).expect_records()
     restart(node)
@@ -51,7 +51,7 @@ def test_deleted_records_stay_deleted_and_a_lost_object_does_not_block_the_parti
     use_store(cluster, s3.url)
     topic = TieredTopic(cluster, cli).fill()
     delete_records(node, "t", 150)
-    wait_until(lambda: len(s3.keys(".log")) == 3, "the deletion")
+    wait_for_records(lambda: len(s3.keys(".log")) == 3, "the deletion")
     lose_local_files(cluster, topic)
     del s3.objects[max(s3.keys(".indexes"))]
     node.start()

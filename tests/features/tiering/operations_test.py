@@ -8,7 +8,7 @@ from tiered_topics import LAST_UPLOADED, LOCAL_START, TieredTopic, use_store
 
 from node_metrics import metric
 from resizing import QUICK, await_rest, new_node
-from waiting import wait_until
+from waiting import wait_for_records
 from wire import Client
 
 pytestmark = pytest.mark.cluster(start=False)
@@ -32,10 +32,10 @@ def test_the_copy_quota_holds_uploads_back_until_it_is_raised(s3, cluster, cli):
 
 def test_the_fetch_quota_gives_remote_reads_no_records_and_no_error(s3, cluster, node, cli):
     use_store(cluster, s3.url)
+    set_quota(cli, "fetch", 100)  # the uploads show that the broker has applied this earlier change
     topic = TieredTopic(cluster, cli).fill()
-    set_quota(cli, "fetch", 100)
     client = Client(node.bootstrap)
-    wait_until(lambda: client.fetch("t", 0, 0)[2], "the read that uses up the quota")
+    wait_for_records(lambda: client.fetch("t", 0, 0)[2], "the read that uses up the quota")
     assert [client.fetch("t", 0, 100)[::2] for _ in range(3)] == [(0, b"")] * 3
     assert client.fetch("t", 0, 400)[2]
     set_quota(cli, "fetch", UNLIMITED)

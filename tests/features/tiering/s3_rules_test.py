@@ -8,8 +8,9 @@ from s3_mock import TOKEN, S3Mock, manual_policy
 from tiered_topics import KEYS, LOCAL_START, QUICK, TieredTopic, restart, use_store
 
 from findings import Operator
+from node_metrics import metric
 from protection import tls_secret
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import Client
 
 pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(40)]
@@ -49,7 +50,7 @@ def test_the_manuals_policy_allows_a_segments_whole_life(s3, cluster, cli, witho
     topic.expect_records()
     s3.uploads[s3.keys(".log")[0]] = {}  # left by a repeated request
     cli("topic", "delete", "t")
-    wait_until(lambda: not s3.keys("/t-") and not s3.uploads, "the deletion")
+    wait_for_records(lambda: not s3.keys("/t-") and not s3.uploads, "the deletion")
     assert s3.completions == 1 and set(s3.denied) <= set(without)
 
 
@@ -137,7 +138,7 @@ def test_the_ca_file_also_applies_to_sts(s3, node, folder, source):
 
 
 def test_a_response_that_stalls_times_out(s3, cluster, node, folder):
-    s3.post_pauses = (0, 120)
+    s3.post_pauses = (0, 10 * WAIT_SECONDS)
     start_with_web_identity(s3, node, folder, s3.endpoint)
     Operator(cluster.bootstrap).expect("", "remote_storage_failing", "the web identity", "Timeout")
 
@@ -150,7 +151,7 @@ def test_a_slow_response_with_occasional_white_space_is_awaited(s3, cluster, nod
     wait_until(lambda: s3.credential_requests > 0, "the request to STS")
     TieredTopic(cluster, cli, "internal.segment.bytes=10000000").write(220, size=50_000)
     s3.post_pauses = (20, 5, 5)
-    wait_until(lambda: s3.keys(".rsm-manifest"), "the upload")
+    wait_for_records(lambda: s3.keys(".rsm-manifest"), "the upload")
     assert s3.credential_requests == s3.completions == 1
 
 
@@ -158,12 +159,11 @@ def test_concurrent_readers_share_the_fetch_quota(s3, cluster, node, cli):
     """KAFKA-19968. The quota covers one read, and all readers wait for the store together."""
     use_store(cluster, s3.url)
     TieredTopic(cluster, cli).fill()
-    restart(node)
     cli("config", "set", "broker", "default", "remote.log.manager.fetch.max.bytes.per.second=100")
+    restart(node)
     client, offsets = Client(node.bootstrap), (0, 100, 200, 300)
-    wait_until(lambda: client.fetch("t", 0, 400)[2], "the local records")
+    wait_for_records(lambda: client.fetch("t", 0, 400)[2], "the local records")
     with s3.gate:
         assert not any(client.fetch("t", 0, offset)[2] for offset in offsets)
-    wait_until(lambda: s3.downloads, "the first read")
-    time.sleep(1)
+    wait_until(lambda: metric(node, "kafka_server_brokertopicmetrics_remotefetchbytes_total"), "the end of the first read")
     assert len(set(s3.downloads)) == 1, s3.downloads

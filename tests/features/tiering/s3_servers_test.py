@@ -7,7 +7,7 @@ from tiered_topics import LOCAL_START, QUICK, TieredTopic, use_store
 
 from findings import Operator
 from protection import tls_secret
-from waiting import wait_until
+from waiting import wait_for_records
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(start=False), pytest.mark.seconds(30)]
 
@@ -27,7 +27,7 @@ def test_minio_accepts_and_enforces_the_manuals_policy(cluster, node, cli, folde
         topic.expect_records()
         assert listing().count("<Key>allowed/t-") == 3
         cli("topic", "delete", "t")
-        wait_until(lambda: "ListBucketResult" in (listed := listing()) and "allowed/t-" not in listed, "the deletion")
+        wait_for_records(lambda: "ListBucketResult" in (listed := listing()) and "allowed/t-" not in listed, "the deletion")
 
 
 @pytest.mark.parametrize(("server", "scheme"), [(minio, "https"), pytest.param(minio, "http", marks=pytest.mark.long),
@@ -55,4 +55,4 @@ def test_segments_are_uploaded_read_and_deleted(cluster, node, cli, folder, serv
         topic.expect_records()
         assert listing().count("/t-") == 3
         cli("topic", "delete", "t")
-        wait_until(lambda: "ListBucketResult" in (listed := listing()) and "/t-" not in listed, "the deletion")
+        wait_for_records(lambda: "ListBucketResult" in (listed := listing()) and "/t-" not in listed, "the deletion")

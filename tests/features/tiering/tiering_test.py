@@ -9,7 +9,7 @@ from tiered_topics import EARLIEST, FIRST_PENDING, LAST_UPLOADED, LATEST, LOCAL_
 
 from console_client import Console
 from node_metrics import metric, metrics
-from waiting import eventually, wait_until
+from waiting import eventually, wait_for_records, wait_until
 from wire import Client
 
 pytestmark = pytest.mark.cluster(start=False)
@@ -57,15 +57,15 @@ def test_records_leave_the_disk_and_stay_readable_after_a_crash(store, cluster, 
 def test_delete_records_retention_and_topic_deletion_free_the_store(store, cluster, node, cli):
     topic = TieredTopic(cluster, cli).fill()
     delete_records(topic.leader, "t", 150)
-    wait_until(lambda: segments(store) == [100, 200, 300], "the deletion of the first segment")
+    wait_for_records(lambda: segments(store) == [100, 200, 300], "the deletion of the first segment")
     assert Client(topic.leader.bootstrap).fetch("t", 0, 149)[0] == 1
     topic.expect_records(150)
     topic.configure("retention.bytes=200000")
-    wait_until(lambda: segments(store) == [200, 300], "retention")
+    wait_for_records(lambda: segments(store) == [200, 300], "retention")
     assert topic.offset(EARLIEST) == 200
     topic.expect_records(200)
     cli("topic", "delete", "t")
-    wait_until(lambda: is_empty(store), "an empty store")
+    wait_for_records(lambda: is_empty(store), "an empty store")
     wait_until(lambda: metrics(node)["kafka_server_brokertopicmetrics_remotecopyrequests_total"] == {"": 4}, "only the total")
 
 
@@ -78,7 +78,7 @@ def test_switching_off_keeps_or_deletes_the_remote_records_as_requested(store, c
     assert segments(store) == [0, 100, 200, 300]
     topic.expect_records()
     topic.configure("remote.storage.enable=false", "remote.log.delete.on.disable=true")
-    wait_until(lambda: is_empty(store), "an empty store")
+    wait_for_records(lambda: is_empty(store), "an empty store")
     topic.expect_records(400)
 
 
@@ -99,7 +99,7 @@ def test_an_open_transaction_is_not_uploaded(store, cluster, cli):
             topic.await_offset(LATEST, count)
         time.sleep(1)
         assert segments(store) == []
-    wait_until(lambda: segments(store) == [0, 1], "the uploads after the commit")
+    wait_for_records(lambda: segments(store) == [0, 1], "the uploads after the commit")
 
 
 def test_a_share_group_reads_both_tiers(store, cluster, cli):
