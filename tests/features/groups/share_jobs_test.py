@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A share group as a job queue, with Java workers: slow jobs run once, a job that crashes its worker takes no other job with
-it, and a batch is sent once. The long form runs the slow jobs on Kafka too."""
+"""A share group as a job queue, with Java workers: slow jobs run once, a job that crashes its worker takes no other job of its
+partition with it, and a batch is sent once.
+The long form runs the slow jobs on Kafka too."""
+import json
 import time
 
 import pytest
@@ -13,13 +15,15 @@ from needs import need_jars
 from node_metrics import metric
 from share_streams_wire import NewerGroup
 from share_workers import ShareWorkers
-from waiting import wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records
 from wire import Client, record_batch
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(120)]
 SMALL = {"offsets_topic_num_partitions": 1, "share_coordinator_state_topic_num_partitions": 1}
 QUICK_MEMBERS = {"group_share_heartbeat_interval_ms": 1000, "group_share_min_heartbeat_interval_ms": 1000,
                  "group_share_session_timeout_ms": 8000, "group_share_min_session_timeout_ms": 8000}
+LASTING_LOCKS = {"group_share_record_lock_duration_ms": 3_600_000, "group_share_max_record_lock_duration_ms": 3_600_000}
+DELIVERY_LIMIT = 5  # the default
 CAIRN = pytest.param({}, id="cairn")
 SERVERS = [CAIRN, pytest.param({"implementation": Kafka}, id="kafka", marks=pytest.mark.long)]
 FAIR = pytest.param({"implementation": Cairn, "cairn_group_share_fair_enable": "true"}, id="fair")
@@ -39,6 +43,13 @@ def create_queue(cluster, partitions):
 
 def add_batch(cli, partition, jobs):
     cli("produce", "jobs", "-p", partition, "--linger", 1000, stdin="".join(f"{job}\n" for job in jobs))
+
+
+def finished_partitions(cli):
+    """Those whose records are all accepted or archived."""
+    done = cli.attempt("group", "describe", "g", "--json")
+    rows = json.loads(done.stdout)[0]["partitions"] if done.returncode == 0 else []
+    return {row["partition"] for row in rows if row["lag"] == 0}
 
 
 @pytest.mark.parametrize("server", SERVERS)
@@ -63,20 +74,26 @@ def test_slow_jobs_run_once(server):
 
 @pytest.mark.parametrize("server", [CAIRN, FAIR])
 def test_a_job_that_crashes_its_worker_takes_no_other_job_with_it(server):
-    """Kafka does not guarantee this: it can make a good job's last delivery to the member that holds the crashing job."""
+    """This holds within the partition. Kafka can make a good job's last delivery to the member that holds the crashing job.
+    A job of another partition can reach the delivery limit on both, if a worker holds it at every crash."""
     size, jobs = 3, [[f"{partition}-{i} 20" for i in range(4)] for partition in range(3)]
     jobs[0][1] = "crash 300"
-    good = {job.split()[0] for batch in jobs for job in batch} - {"crash"}
-    with temporary_cluster(size, **SMALL, **QUICK_MEMBERS, **server) as cluster:
+    good = [{job.split()[0] for job in batch} - {"crash"} for batch in jobs]
+    with temporary_cluster(size, **SMALL, **QUICK_MEMBERS, **LASTING_LOCKS, **server) as cluster:
         cli = create_queue(cluster, size)
         for partition, batch in enumerate(jobs):
             add_batch(cli, partition, batch)
         with ShareWorkers(cluster.directory, cluster.bootstrap, "g", "jobs", processes=size) as workers:
-            wait_for_records(lambda: good <= workers.done.keys() and workers.started["crash"] > 0, "the end of all good jobs")
-        assert workers.started["crash"] <= 5
+            def has_ended(partition):
+                return good[partition] <= workers.done.keys() or partition in finished_partitions(cli)
+            wait_for_records(lambda: workers.started["crash"] > 0 and all(map(has_ended, range(size))), "the end of all good jobs",
+                             2 * WAIT_SECONDS)
+        assert good[0] <= workers.done.keys(), workers.started
+        assert workers.started["crash"] <= DELIVERY_LIMIT
+        assert set().union(*good) <= workers.done.keys() or workers.started["crash"] == DELIVERY_LIMIT, workers.started
 
 
-@pytest.mark.cluster(start=False, **SMALL)
+@pytest.mark.cluster(start=False, **SMALL, **LASTING_LOCKS)
 def test_a_large_batch_is_sent_once(cluster, node):
     node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
     create_queue(cluster.start(), 1)
@@ -87,6 +104,6 @@ def test_a_large_batch_is_sent_once(cluster, node):
         wait_for_records(lambda: len(workers.done) == 36_000, "the end of all jobs")
         # A scrape reads the oldest unfinished batch, for the lag in seconds.
         group = NewerGroup(Client(node.bootstrap), "g", "jobs")
-        wait_until(lambda: group.share_offsets()[0][0][1][0][1] == 36_000, "the last acknowledgement")
+        wait_for_records(lambda: group.share_offsets()[0][0][1][0][1] == 36_000, "the last acknowledgement")
     assert workers.started.total() == 36_000
     assert metric(node, "kafka_server_brokertopicmetrics_bytesout_total") == sum(map(len, batches))
