@@ -56,6 +56,20 @@ def read_all(client, topic, partition=0):
         offset = next_offset(data)
 
 
+def read_snapshot(client, partition, seen, acknowledged, sent):
+    """Reads until the cleaner has removed nothing between two reads. A read that takes longer than delete.retention.ms may
+    get a value and miss its tombstone."""
+    found, end = read_all(client, "load", partition)
+    while True:
+        check_origins(partition, found, seen, acknowledged, sent)
+        again, later_end = read_all(client, "load", partition)
+        returned = [offset for offset in again if offset < end and again[offset] != found.get(offset)]
+        assert not returned and later_end >= end, f"partition {partition}: changed at {returned[:5]}, or ends at {later_end} < {end}"
+        if again == found:
+            return found, end
+        found, end = again, later_end
+
+
 def keyed_batch(pairs, producer=(-1, -1, -1), codec=0):
     return record_batch([value for _, value in pairs], keys=[key for key, _ in pairs], producer=producer,
                         attributes=codec)
@@ -84,13 +98,18 @@ def write_keys(client, partition, acknowledged, sent):
     time.sleep(0.005)
 
 
-def check(partition, found, seen, acknowledged, sent):
-    """What is read now against all that was ever read, acknowledged and sent."""
+def check_origins(partition, found, seen, acknowledged, sent):
     for offset, pair in found.items():
         known = acknowledged.get(offset, seen.get(offset))
         assert known is None or known == pair, f"partition {partition}: offset {offset} changed"
         assert known is not None or pair in sent, f"partition {partition}: {pair} was never sent"
     seen.update(found)
+
+
+def check(client, partition, seen, acknowledged, sent):
+    """What is read now against all that was ever read, acknowledged and sent. Returns the records."""
+    found, end = read_snapshot(client, partition, seen, acknowledged, sent)
+    assert end > max(acknowledged), f"partition {partition}: the log ends at {end}"
     latest, now = {}, {}
     for offset, (key, _) in sorted({**seen, **acknowledged}.items()):
         latest[key] = offset
@@ -102,6 +121,7 @@ def check(partition, found, seen, acknowledged, sent):
             assert now.get(key) == offset, f"partition {partition}: {key} is at {now.get(key)}, not {offset}"
         else:
             assert now.get(key, offset) == offset, f"partition {partition}: {key} came back at {now[key]}"
+    return found
 
 
 def cleanings(node):
@@ -132,9 +152,7 @@ def test_killed_while_it_cleans(node):
         node.start()
         client = Client(node.bootstrap)
         for p in range(partitions):
-            found, end = read_all(client, "load", p)
-            assert end > max(acknowledged[p]), f"round {round_}: the log ends at {end}"
-            check(p, found, seen[p], acknowledged[p], sent[p])
+            check(client, p, seen[p], acknowledged[p], sent[p])
     assert cleanings(node) >= kills // 2, "hardly anything was cleaned"
     assert client.produce("load", 0, lone) == (0, 0), "the producer's last sequence is forgotten"
     tombstones_go(client, seen, acknowledged, sent)
@@ -155,8 +173,7 @@ def tombstones_go(client, seen, acknowledged, sent):
             code, base = client.produce("load", p, keyed_batch([pair]))
             assert code == 0
             acknowledged[p][base] = pair
-            found, _ = read_all(client, "load", p)
-            check(p, found, seen[p], acknowledged[p], sent[p])
+            found = check(client, p, seen[p], acknowledged[p], sent[p])
             old += sum(value is None for offset, (_, value) in found.items() if offset <= end)
         if old == 0:
             return
@@ -176,7 +193,7 @@ def write_rounds(client, topic, codec):
             code, _ = client.produce(topic, 0, keyed_batch(part, (*producer, sequence), codec))
             assert code == 0, code
             sequence += len(part)
-        time.sleep(0.3)
+        time.sleep(0.3)  # more than segment.ms, so that the next batch begins a segment
     assert client.produce(topic, 0, keyed_batch([(b"roll", b"")]))[0] == 0
 
 
@@ -200,7 +217,8 @@ def consumed(node, left):
     for topic, (found, _) in left.items():
         printed = kafka_process.tool(
             "console-consumer", "--bootstrap-server", node.bootstrap, "--topic", topic, "--partition", 0, "--offset", "earliest",
-            "--max-messages", len(found), "--timeout-ms", 30000, "--property", "print.key=true", "--property", "print.offset=true")
+            "--max-messages", len(found), "--timeout-ms", WAIT_SECONDS * 1000,
+            "--property", "print.key=true", "--property", "print.offset=true")
         lines[topic] = sorted(line for line in printed.splitlines() if line.startswith("Offset:"))
         assert len(lines[topic]) == len(found), printed
     return lines
