@@ -5,6 +5,7 @@ import pytest
 from bit_flips import flip_bit
 from disk_cluster import EXT4, XFS, disk_cluster, long
 from node_metrics import metrics
+from replica_placement import STABLE_LEADERS
 from steady_clients import JAVA, LIBRDKAFKA
 from waiting import wait_for_records, wait_until
 from wire import record_batch, records
@@ -44,7 +45,7 @@ def repairs(node):
     (None, LIBRDKAFKA, ACTIVE), pytest.param(None, JAVA, CLOSED, marks=pytest.mark.with_clients),
     *(long(storage, library, number) for storage in (EXT4, XFS) for library in (LIBRDKAFKA, JAVA) for number in (CLOSED, ACTIVE))])
 def test_consumers_read_past_a_corrupt_batch_of_the_leader(storage, library, number):
-    with disk_cluster(storage) as cluster:
+    with disk_cluster(storage, **STABLE_LEADERS) as cluster:
         leader = cluster.nodes[0]
         written, intact = write_two_segments(cluster)
         leader.stop()  # so that it reads the batch from its disk
@@ -61,7 +62,7 @@ def test_consumers_read_past_a_corrupt_batch_of_the_leader(storage, library, num
 
 @pytest.mark.parametrize("storage", [None, long(EXT4), long(XFS)])
 def test_the_scrub_repairs_different_batches_on_all_replicas(storage):
-    with disk_cluster(storage, **SCRUB) as cluster:
+    with disk_cluster(storage, **SCRUB, **STABLE_LEADERS) as cluster:
         written, intact = write_two_segments(cluster)
         for node, number in zip(cluster.nodes, (CLOSED, CLOSED + 1, ACTIVE)):
             flip_bit(node.segments(), label(number).encode())
@@ -96,7 +97,7 @@ def write_and_delete_keys(cluster):
                          ids=["the corrupt replica has no tombstones", "the other replicas have no tombstones"])
 def test_a_repair_of_a_compacted_log_restores_no_deleted_key(compacting, corrupt):
     """In both cases, a copy of only the corrupt batch would leave an old value without its tombstone."""
-    with disk_cluster(start=False, **SCRUB) as cluster:
+    with disk_cluster(start=False, **SCRUB, **STABLE_LEADERS) as cluster:
         for node in cluster.nodes:
             node.settings["log.cleaner.backoff.ms"] = 50 if node.id in compacting else 3_600_000
         cluster.start().create(partitions=1, cleanup_policy="compact", segment_ms=200, delete_retention_ms=1, min_cleanable_dirty_ratio=0)
@@ -105,8 +106,9 @@ def test_a_repair_of_a_compacted_log_restores_no_deleted_key(compacting, corrupt
         def is_compacted():
             cluster.write([record_batch([b"x"], keys=[b"filler"])])  # only closed segments are compacted
             return all(stored(cluster.nodes[id_ - 1]) == list(kept.items()) for id_ in compacting)
-        wait_until(is_compacted, "the removal of the tombstones")
-        assert all(len(stored(node)) == 4 * KEYS for node in cluster.nodes if node.id not in compacting)
+        wait_for_records(is_compacted, "the removal of the tombstones")
+        wait_for_records(lambda: all(len(stored(node)) == 4 * KEYS for node in cluster.nodes if node.id not in compacting),
+                         "the replication to the nodes that do not compact")
 
         victim = cluster.nodes[0]
         victim.stop()  # so that its cleaner does not replace the file during the flip
