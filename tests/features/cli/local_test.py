@@ -31,7 +31,8 @@ class Local:
 
     def command(self, *words):
         where = ["--directory", self.directory] if words[0] == "local" else ["-b", self.bootstrap]
-        return [str(part) for part in (CAIRN, *words, *where)]
+        patience = ["--wait", WAIT_SECONDS] if words[:2] in (("local", "start"), ("local", "stop")) else []
+        return [str(part) for part in (CAIRN, *words, *where, *patience)]
 
     def run(self, *words, code=0, stdin=None):
         """What it prints; its exit code must be this."""
@@ -74,9 +75,12 @@ def alive(pid):
         return False
 
 
-def knows_topic(address, topic):
-    with contextlib.closing(Client(address)) as client, contextlib.suppress(AssertionError):
-        return client.partitions(topic)
+def await_on_every_broker(local, topic, accepts, what):
+    """A command may read the metadata of any broker. `accepts` gets the sorted ISR of each partition."""
+    def is_known(address):
+        with contextlib.closing(Client(address)) as client, contextlib.suppress(AssertionError):
+            return accepts([sorted(isr) for _, (_, isr) in sorted(client.partitions(topic).items())])
+    wait_until(lambda: all(map(is_known, local.bootstrap.split(","))), f"{what} on every broker")
 
 
 @pytest.fixture(scope="module")
@@ -97,7 +101,8 @@ def local(shared_local):
 
 
 def test_a_cluster_starts_serves_and_says_where(local):
-    started = local.start("--brokers", 3, "--port", 0)
+    # The long session timeout keeps a stall of a few seconds from fencing a broker.
+    started = local.start("--brokers", 3, "--port", 0, "--override", "broker.session.timeout.ms=90000")
     assert [node["state"] for node in started["nodes"]] == ["serves"] * 3, started
     local.run("topic", "create", "orders", "-p", 6, "-r", 3)
     local.run("produce", "orders", "-K", ":", stdin="".join(f"k{i}:{i}\n" for i in range(100)))
@@ -171,14 +176,15 @@ def test_it_comes_back_with_the_next_start(local):
 
 def test_moves_and_elections(local):
     local.run("topic", "create", "moved", "-p", 3, "-r", 2)
-    # Each of the next commands may read the metadata of any broker.
-    wait_until(lambda: all(knows_topic(address, "moved") for address in local.bootstrap.split(",")), "the topic on every broker")
+    await_on_every_broker(local, "moved", bool, "the topic")
     plan = local.run("cluster", "reassign", "--topic", "moved", "--brokers", "1,2", "--dry-run", "--json")
     (local.directory / "plan.json").write_text(plan)
     local.run("cluster", "reassign", "--topic", "moved", "--brokers", "1,2", "--wait")
+    await_on_every_broker(local, "moved", lambda isrs: isrs == [[1, 2]] * 3, "the end of the moves")
     assert all(set(p["replicas"]) == {1, 2} for p in local.json("topic", "describe", "moved")[0]["partitions"])
     assert "nothing to reassign" in local.run("cluster", "reassign", "--file", local.directory / "plan.json")
     local.run("cluster", "reassign", "--topic", "moved", "--partition", 1, "--replicas", "3,1", "--wait")
+    await_on_every_broker(local, "moved", lambda isrs: isrs[1] == [1, 3], "the end of the move")
     assert local.json("topic", "describe", "moved")[0]["partitions"][1]["replicas"] == [3, 1]
     assert "no reassignment is in progress" in local.run("cluster", "reassign", "--list")
     assert "nothing to cancel" in local.run("cluster", "reassign", "--cancel")
@@ -204,7 +210,7 @@ def test_it_stops_and_keeps_its_data(local):
 
 
 def test_a_pid_file_that_lies_is_not_believed(local):
-    bystander = subprocess.Popen(["sleep", "300"])
+    bystander = subprocess.Popen(["sleep", "infinity"])
     try:
         (local.directory / "node-1/pid").write_text(f"{bystander.pid}\n")
         (local.directory / "node-2/pid").write_text("no number\n")

@@ -19,7 +19,7 @@ from command_line import Cli
 from module_cluster import module_cluster
 from needs import need_clients
 from node_metrics import metrics
-from waiting import WAIT_SECONDS, wait_for_records, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_for_records, wait_until
 from wire import Client
 
 pytestmark = pytest.mark.seconds(20)
@@ -57,7 +57,8 @@ def total(nodes, name):
 
 @pytest.fixture(scope="module")
 def cluster(request):
-    with module_cluster(request, 3, stops=3, default_replication_factor=1, min_insync_replicas=1, replica_lag_time_max_ms=600,
+    """With this session timeout, a stalled broker is fenced after 5 s instead of 1 s."""
+    with module_cluster(request, 3, stops=3, default_replication_factor=1, min_insync_replicas=1, broker_session_timeout_ms=45_000,
                         offsets_topic_num_partitions=1, auto_leader_rebalance_enable="false",
                         replica_selector_class="org.apache.kafka.common.replica.RackAwareReplicaSelector") as cluster:
         for node in cluster.nodes:
@@ -96,8 +97,8 @@ def test_everybody_agrees_on_the_quorum(cluster):
     active = cluster.active()
     leader = cluster.id_of(active)
     for node in cluster.nodes:
-        seen = wait_until(lambda: (m := metrics(node)) and m[QUORUM + "current_leader"][""] == leader and m,
-                          "every node knows the leader")
+        seen = wait_until(lambda: (m := metrics(node))[QUORUM + "current_leader"][""] == leader
+                          and m[QUORUM + "log_end_epoch"][""] >= m[QUORUM + "current_epoch"][""] and m, "every node follows the leader")
         state = "leader" if node is active else "follower"
         assert seen[QUORUM + "current_state_info"] == {f'state="{state}"': 1}, seen[QUORUM + "current_state_info"]
         assert seen[QUORUM + "current_epoch"][""] == seen[QUORUM + "log_end_epoch"][""] >= 1
@@ -132,16 +133,18 @@ def test_the_process_and_its_flushes_are_measured(cluster):
     began, before = time.monotonic(), metrics(node)
     flushes = "kafka_log_logflushstats_logflushrateandtimems_count"
     produce(node, "measured")
-    time.sleep(1.1)  # idleness is told of at least a second
-    seen = metrics(node)
-    assert seen[flushes][""] > before[flushes][""]
-    used = seen["process_cpu_seconds_total"][""] - before["process_cpu_seconds_total"][""]
-    assert 0 < used < 20 * (time.monotonic() - began), used
-    assert 0 < seen["process_start_time_seconds"][""] <= time.time()
-    assert seen["process_resident_memory_bytes"][""] > 1 << 20 and seen["process_open_fds"][""] > 5
-    for name in ("kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
-                 "kafka_network_socketserver_networkprocessoravgidle_percent"):
-        assert 0 < seen[name][""] < 1, (name, seen[name])
+    assert value(node, flushes) > before[flushes][""]
+
+    def check():
+        seen = metrics(node)
+        used = seen["process_cpu_seconds_total"][""] - before["process_cpu_seconds_total"][""]
+        assert 0 < used < 20 * (time.monotonic() - began), used
+        assert 0 < seen["process_start_time_seconds"][""] <= time.time()
+        assert seen["process_resident_memory_bytes"][""] > 1 << 20 and seen["process_open_fds"][""] > 5
+        for name in ("kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
+                     "kafka_network_socketserver_networkprocessoravgidle_percent"):
+            assert 0 < seen[name][""] < 1, (name, seen[name])
+    eventually(check)  # idleness is measured over at least a second
 
 
 def test_what_dashboards_ask_for_is_there(cluster):
@@ -197,7 +200,7 @@ def test_a_consumer_reads_from_the_replica_in_its_rack(cluster):
     leader, near, _ = cluster.nodes
     create(cluster, "near", cluster.nodes)
     produce(leader, "near")
-    # The leader selects only replicas in the ISR, and a slow follower leaves it after 600 ms.
+    # The leader selects only replicas in the ISR.
     with contextlib.closing(Client(leader.bootstrap)) as client:
         wait_until(lambda: len(client.partitions("near")[0][1]) == 3, "an ISR of three")
     read = run("kcat", "-C", "-b", leader.bootstrap, "-t", "near", "-o", "beginning", "-c", 100,
@@ -219,7 +222,7 @@ def test_a_follower_that_pauses_leaves_the_isr_and_comes_back(cluster):
     at_ease = {name: before[REPLICAS + name].get("", 0) for name in
                ("isrexpands_total", "underreplicatedpartitions", "underminisrpartitioncount")}
     assert at_ease["underreplicatedpartitions"] == at_ease["underminisrpartitioncount"] == 0, at_ease
-    follower.process.send_signal(signal.SIGSTOP)  # the leader misses it before the controller does
+    follower.process.send_signal(signal.SIGSTOP)
     try:
         produce(leader, "paused", "--acks", "1", "--no-idempotence")  # who has all there is does not lag
         # The controller takes a silent broker out of the ISR before its leader does: no shrink is counted.
