@@ -30,7 +30,7 @@ from console_guards import (
 )
 from findings import Member
 from module_cluster import module_cluster
-from waiting import eventually, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_until
 from wire import record_batch
 
 
@@ -164,34 +164,44 @@ def test_scans_and_decompression_are_bounded_CVE_2023_46118(node):
 
 def test_idle_and_slow_senders_do_not_starve_health_probes(node):
     unfinished = f"POST {API}/login HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{{".encode()
-    for sent in (b"", unfinished[:30], unfinished):
+
+    def probe_beside_senders(sent):
+        """Whether their connections outlasted the probes. The node closes them after 30 s, which would end any starvation."""
         with contextlib.ExitStack() as stack:
             for _ in range(100):
-                stack.enter_context(connect(node)).sendall(sent)
+                (newest := stack.enter_context(connect(node))).sendall(sent)
             assert_healthy(node)
             assert node.console.get("/session")
+            return not select.select([newest], [], [], 0)[0]
+    for sent in (b"", unfinished[:30], unfinished):
+        wait_until(lambda: probe_beside_senders(sent), "responses before the idle connections expire")
 
 
 def test_clients_that_do_not_read_do_not_starve_health_probes(node):
     requests = f"GET {API}/openapi.json HTTP/1.1\r\nHost: localhost\r\nAccept-Encoding: gzip\r\n\r\n".encode() * 600
 
     def queues():
-        """The sizes of the send and receive queues of the node's connections."""
+        """The sizes of the send and receive queues of the node's connections, by peer."""
         rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]]
-        return sorted(row[4] for row in rows if row[1].endswith(f":{node.http_port:04X}") and row[3] == "01")
-    with contextlib.ExitStack() as stack:
-        for _ in range(70):
-            connection = stack.enter_context(socket.socket())
-            # Small segments keep the node's send buffer small, so that few responses fill it.
-            connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1024)
-            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)
-            connection.connect(("127.0.0.1", node.http_port))
-            with contextlib.suppress(ConnectionError, BlockingIOError):
-                connection.send(requests, socket.MSG_DONTWAIT)
-        history = []
-        wait_until(lambda: history.append(queues()) or history[-10:] == history[-1:] * 10, "a stall of all connections")
-        assert_healthy(node)
-        eventually(lambda: node.console.get("/session"))
+        return {row[2]: row[4] for row in rows if row[1].endswith(f":{node.http_port:04X}") and row[3] == "01"}
+
+    def probe_beside_stalled_connections():
+        """Whether those connections outlasted the probes. The node closes them after a minute, which would end any starvation."""
+        with contextlib.ExitStack() as stack:
+            for _ in range(70):
+                connection = stack.enter_context(socket.socket())
+                # Small segments keep the node's send buffer small, so that few responses fill it.
+                connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1024)
+                connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)
+                connection.connect(("127.0.0.1", node.http_port))
+                with contextlib.suppress(ConnectionError, BlockingIOError):
+                    connection.send(requests, socket.MSG_DONTWAIT)
+            history = [{}]  # the table can omit or repeat rows while other programs open sockets
+            wait_until(lambda: history.append(history[-1] | queues()) or history[-10:] == history[-1:] * 10, "a stall of all connections")
+            assert_healthy(node)
+            eventually(lambda: node.console.get("/session"))
+            return len(queues()) > 10
+    wait_until(probe_beside_stalled_connections, "responses before the stalled connections expire")
 
 
 def test_long_requests_do_not_starve_health_probes(node):
@@ -199,7 +209,7 @@ def test_long_requests_do_not_starve_health_probes(node):
         tails = [stack.enter_context(connect(node)) for _ in range(60)]
         for tail in tails:
             tail.sendall(f"GET {API}/records?topic=private&from=end&wait=true HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
-        busy = select.select(tails, [], [], 60)[0][0].recv(4096)
+        busy = select.select(tails, [], [], WAIT_SECONDS)[0][0].recv(4096)
         assert busy.startswith(b"HTTP/1.1 429") and b"Retry-After" in busy, busy
         assert_healthy(node)
     eventually(lambda: node.console.get("/session"))
