@@ -11,6 +11,7 @@ import time
 
 from cairn_process import CACHE, ROOT, free_port, run
 from waiting import WAIT_SECONDS, wait_until
+from wire import METADATA, Client, array
 
 VERSION, BEFORE = "4.4.0", "4.3.1"
 JARS = CACHE / f"kafka-{VERSION}"
@@ -141,7 +142,7 @@ class Kafka:
         else:
             tool("storage", *words, version=self.version)
 
-    def start(self, seconds=WAIT_SECONDS):
+    def start(self, seconds=2 * WAIT_SECONDS):
         self.log = open(self.directory / "kafka.log", "ab")
         self.process = subprocess.Popen(java("kafka.Kafka", self.properties(), heap="1g", version=self.version),
                                         stdout=self.log, stderr=self.log)
@@ -153,7 +154,16 @@ class Kafka:
                 return True
             return False
         wait_until(answers, "the start of Kafka", seconds)
-        time.sleep(1)
+        if str(self.settings["listeners"]).startswith(f"PLAINTEXT://{self.bootstrap}"):
+            wait_until(self.lists_brokers, "a broker in Kafka's metadata", seconds)
+        time.sleep(1)  # Kafka starts its leaders and coordinators after it has published the metadata
+
+    def lists_brokers(self):
+        """Kafka opens its port before it has learned that it is unfenced."""
+        with contextlib.suppress(OSError), contextlib.closing(Client(self.bootstrap)) as client:
+            return client.call(METADATA, 1, array([])).number("i") > 0
+        assert self.process.poll() is None, self.log_tail()
+        return False
 
     def log_tail(self):
         log = self.directory / "kafka.log"

@@ -13,7 +13,7 @@ from kafka_process import Kafka, tool
 from mixed_cluster import BLOCKED, MixedCluster, MixedNode
 from needs import need_jars
 from protection import running
-from waiting import WAIT_SECONDS, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_until
 
 
 @pytest.mark.with_clients
@@ -25,8 +25,11 @@ def test_a_node_that_cannot_join_is_found_by_the_check_and_changes_nothing(folde
     with running(node):
         tool("configs", "--bootstrap-server", node.bootstrap, "--alter", "--broker", 1, "--add-config",
              "listener.name.plaintext.ssl.provider=Other")
-        report = Cli(node.bootstrap).json("migrate", "check", "--accept-downtime", code=BLOCKED)
-        assert [one["code"] for one in report["findings"] if one["severity"] == "blocker"] == ["config-rejected"], report
+
+        def expect_blocker():
+            report = Cli(node.bootstrap).json("migrate", "check", "--accept-downtime", code=BLOCKED)
+            assert [one["code"] for one in report["findings"] if one["severity"] == "blocker"] == ["config-rejected"], report
+        eventually(expect_blocker)  # the broker applies the change after the controller has responded
         node.stop()
 
     def files():

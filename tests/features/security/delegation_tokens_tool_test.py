@@ -120,9 +120,11 @@ def test_console_clients_use_a_token_until_it_expires(tools, cluster):
     run_tool("acls", ADMIN, "--add", "--allow-principal", "User:alice", "--operation", "All", "--topic", "t", "--group", "*")
     name, secret = created(run_tool("delegation-tokens", "alice", "--create", "--max-life-time-period", "-1"))
     files["token"] = write_properties(cluster.directory / "token", token_settings("SCRAM-SHA-512", name, secret))
+    for at in addresses:
+        wait_until(lambda at=at: cairn_as(files["token"], at, "topic", "list")[0] == 0, "the token at every node")
     for at in addresses[1:]:
         run_tool("console-producer", "token", "--topic", "t", at=at, stdin="by token\n")
-    read = run_tool("console-consumer", "token", "--topic", "t", "--from-beginning", "--max-messages", 2, "--timeout-ms", 30000)
+    read = run_tool("console-consumer", "token", "--topic", "t", "--from-beginning", "--max-messages", 2)
     assert read.count("by token") == 2, read
     run_tool("delegation-tokens", "alice", "--expire", "--expiry-time-period", "-1", "--hmac", secret, at=addresses[2])
     wait_until(rejects_the_token, "the expiry of the token at another node")
