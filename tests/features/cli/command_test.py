@@ -22,12 +22,12 @@ from cairn_process import CAIRN, Cairn, run
 from clusters import temporary_node
 from command_line import Cli
 from failing_commands import closed_address
-from waiting import WAIT_SECONDS, TimedOut, wait_for_records, wait_until
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.cluster(auto_create_topics_enable="false", offsets_topic_num_partitions=3), pytest.mark.seconds(45)]
 
 # With this, a command that ends has not merely reached its timeout.
-NO_TIMEOUT = ("--timeout", 600)
+NO_TIMEOUT = ("--timeout", 10 * WAIT_SECONDS)
 COMMANDS = ["topic create", "topic list", "topic describe", "topic alter", "topic trim", "topic delete", "produce", "consume",
             "profile set", "profile list", "profile describe", "profile use", "profile delete",
             "group list", "group describe", "group reset", "group delete", "transaction list",
@@ -69,7 +69,7 @@ class Command(Cli):
 @pytest.fixture
 def cairn(node, folder):
     command = Command(node, folder)
-    watchdog = threading.Timer(180, command.kill_started)  # ends a readline() whose line never comes
+    watchdog = threading.Timer(2 * WAIT_SECONDS, command.kill_started)  # ends a readline() whose line never comes
     watchdog.start()
     yield command
     watchdog.cancel()
@@ -173,10 +173,12 @@ def test_how_records_are_made(cairn):
     assert {places.count(str(p)) for p in range(4)} == {10}, places
     hashed = {tuple(line.split()) for line in cairn("consume", "by-hash", "--exit", "-f", "%k %p\n").splitlines()}
     assert len(hashed) == 3, hashed
-    took = timed(lambda: cairn("produce", "made", "--rate", 50, stdin="x\n" * 50))
-    assert took > 0.8
-    if took > 20:
-        raise TimedOut(f"50 records at 50 per second took {took:.1f} s")
+
+    def keeps_the_rate():
+        took = timed(lambda: cairn("produce", "made", "--rate", 50, stdin="x\n" * 50))
+        assert took > 0.8
+        return took < 20
+    wait_until(keeps_the_rate, "one run that the machine does not delay")
     cairn("produce", "made", "-p", 1, "-D", ";", stdin="a;b;c")
     assert cairn("consume", "made", "-p", 1, "-o", "-3", "--exit", "-f", "%s,") == "a,b,c,"
     assert "MESSAGE_TOO_LARGE" in cairn.refused("produce", "made", stdin="x" * 2_000_000 + "\n")
@@ -260,9 +262,10 @@ def ends_soon(process, signal_=signal.SIGINT):
     return exit_code(process), process.stderr.read()
 
 
-def catches(process, signal_):
+def has_signal(process, mask, signal_):
+    """The mask SigCgt has the signals with a handler, and ShdPnd those that are pending."""
     with open(f"/proc/{process.pid}/status") as status:
-        return int(re.search(r"SigCgt:\s*(\w+)", status.read())[1], 16) >> (signal_ - 1) & 1
+        return int(re.search(rf"{mask}:\s*(\w+)", status.read())[1], 16) >> (signal_ - 1) & 1
 
 
 def is_full(pipe):
@@ -282,7 +285,7 @@ def test_a_signal_ends_whatever_waits(cairn):
     assert cairn("consume", "interrupted", "--exit") == "whole\n"
     for signal_ in (signal.SIGINT, signal.SIGTERM):
         nowhere = cairn.start("consume", "nowhere")
-        wait_until(lambda: catches(nowhere, signal_), "a signal handler")
+        wait_until(lambda: has_signal(nowhere, "SigCgt", signal_), "a signal handler")
         code, said = ends_soon(nowhere, signal_)
         # It fails while it looks for the topic. On a slow machine it may already follow it, and then a signal is the usual end.
         assert code == (0 if "waiting for topic" in said else 1), (code, said)
@@ -301,16 +304,16 @@ def test_a_signal_ends_whatever_waits(cairn):
 def test_a_signal_that_comes_twice_is_one(cairn):
     """`timeout` sends its own so: to the process, and to its group."""
     cairn("topic", "create", "signalled")
-    (cairn.folder / "lines").write_text("line\n" * 1000)
+    (cairn.folder / "lines").write_text("line\n" * 100 * WAIT_SECONDS)
     command = cairn.command("produce", "signalled", cairn.folder / "lines", "--rate", 10)
-    with subprocess.Popen(["timeout", "-s", "INT", "90", *command], stderr=subprocess.PIPE, text=True) as timeout:
+    with subprocess.Popen(["timeout", "-s", "INT", str(10 * WAIT_SECONDS), *command], stderr=subprocess.PIPE, text=True) as timeout:
         try:
             wait_for_records(lambda: cairn("consume", "signalled", "--exit"), "the first record")
         finally:
             timeout.send_signal(signal.SIGALRM)  # its time is up
         assert "stopped before" in timeout.communicate(timeout=WAIT_SECONDS)[1]
     cairn.node.process.send_signal(signal.SIGTERM)
-    time.sleep(0.01)
+    wait_until(lambda: not has_signal(cairn.node.process, "ShdPnd", signal.SIGTERM), "the delivery of the first signal")
     cairn.node.stop()  # which wants it to end with 0
 
 
@@ -538,12 +541,13 @@ def test_shells_complete(cairn):
     for line, expected in (("cairn topic cr", "create"), ("cairn consume compl", "completed-1 completed-2"),
                            ("cairn config set topic completed-1 retention.m", "retention.ms="),
                            ("cairn config set topic completed-1 cleanup.policy=d", "delete")):
-        assert run("bash", "-c", probe, cairn.folder / "bash", line, env=environment).strip() == expected, line
+        # A lookup that takes more than 0.8 s offers nothing.
+        offered = wait_until(lambda: run("bash", "-c", probe, cairn.folder / "bash", line, env=environment).strip(), f"words for {line}")
+        assert offered == expected, line
     with closed_address() as address:
         def complete():
             assert run(CAIRN, "complete-line", f"cairn -b {address} consume ") == ""
-        if (took := timed(complete)) > 15:  # the usual timeout is 30 s
-            raise TimedOut(f"a completion without a broker took {took:.1f} s")
+        wait_until(lambda: timed(complete) < 10, "one completion that ends before the usual timeout of 15 s")
 
 
 def test_progress_is_shown_on_a_terminal_only(cairn):

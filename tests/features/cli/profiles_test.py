@@ -14,7 +14,7 @@ import pytest
 from cairn_process import CAIRN
 from failing_commands import closed_address
 from namespaces import in_namespaces
-from waiting import WAIT_SECONDS
+from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = pytest.mark.seconds(10)
 
@@ -69,7 +69,7 @@ def test_options_and_variables_take_precedence_over_the_current_profile(user, cl
         assert "takes precedence" in user("profile", "use", "good", CAIRN_BOOTSTRAP=nowhere)
         (user.home / "tuning.properties").write_text("client.id=tuned\n")
         assert "replaces the profile good" in user("topic", "list", "--command-config", "tuning.properties", code=2)
-        assert "here" in user("complete-line", "cairn consume h")
+        wait_until(lambda: "here" in user("complete-line", "cairn consume h"), "a completion within its timeout of 0.8 s")
     assert "the profiles are dead, good" in user("topic", "list", "--profile", "god", code=2)
     user("profile", "delete", "good")
     assert [(one["profile"], one["current"]) for one in json.loads(user("profile", "list", "--json"))] == [("dead", False)]

@@ -4,7 +4,7 @@ import pytest
 
 from waiting import WAIT_SECONDS, wait_until
 
-pytestmark = [pytest.mark.seconds(15), pytest.mark.cluster(size=3, min_insync_replicas=1)]
+pytestmark = [pytest.mark.seconds(15), pytest.mark.cluster(size=3, min_insync_replicas=1, broker_session_timeout_ms=90_000)]
 THROTTLE = ("--throttle", "1KB")
 
 
@@ -25,10 +25,11 @@ def is_throttled(cli, *resource):
 def test_another_throttle_remains(cli, topics):
     cli("perf", "produce", "slow", "--records", 20_000, "--size", 1000)
     move(cli, "slow", 2, *THROTTLE)
-    wait_until(lambda: is_throttled(cli, "topic", "slow"), "the throttle")
+    throttled = (("topic", "slow"), ("broker", 1), ("broker", 2))
+    wait_until(lambda: all(is_throttled(cli, *resource) for resource in throttled), "the throttle")
     assert "remains in effect for other reassignments" in move(cli, "empty", 3, *THROTTLE, "--wait")
     wait_until(lambda: not is_throttled(cli, "topic", "empty"), "the removal of the finished throttle")
-    assert all(is_throttled(cli, *resource) for resource in (("topic", "slow"), ("broker", 1), ("broker", 2)))
+    assert all(is_throttled(cli, *resource) for resource in throttled)
     assert [entry["topic"] for entry in cli.json("cluster", "reassign", "--list")] == ["slow"]
 
 

@@ -208,7 +208,7 @@ def test_members_share_and_hand_over(node, folder, events, assignor):
 @pytest.mark.with_clients
 def test_kafkas_consumer_reads_what_our_producer_wrote(node, tool, events):
     out = tool("console-consumer", "--bootstrap-server", node.bootstrap, "--topic", "events", "--from-beginning",
-               "--max-messages", RECORDS, "--timeout-ms", 30000, "--formatter-property", "print.key=true",
+               "--max-messages", RECORDS, "--timeout-ms", WAIT_SECONDS * 1000, "--formatter-property", "print.key=true",
                "--formatter-property", "key.separator=:")
     same_lines([line for line in out.splitlines() if line.startswith("key-")], LINES, "Kafka's consumer")
 
@@ -360,4 +360,5 @@ def test_a_killed_copier_copies_exactly_once(broker):
                 process.kill()
     expected = [line.upper() for line in lines("original")]
     assert len(expected) == 2 * RECORDS
+    wait_for_records(lambda: len(lines("copy")) >= len(expected), "the last commit markers")
     assert lines("copy") == expected, "not the same, or not in order"

@@ -28,6 +28,9 @@ LARGEST = 2**63 - 1
 # UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER and NOT_ENOUGH_REPLICAS: nothing was written.
 NOT_WRITTEN = (3, 6, 19)
 ON_NODE_1 = ("--assign", "1,2,3")
+# The members of the cases send heartbeats only on request.
+LONG_SESSIONS = {f"group.{kind}.{key}.timeout.ms": AN_HOUR_MS for kind in ("consumer", "share", "streams")
+                 for key in ("session", "max.session")}
 
 
 class Site:
@@ -93,7 +96,7 @@ def site(request):
     with module_cluster(request, 3, stops=1, cairn_console_changes_enable="true", auto_leader_rebalance_enable="false",
                         offsets_topic_num_partitions=2, transaction_state_log_num_partitions=1,
                         share_coordinator_state_topic_num_partitions=1, transaction_partition_verification_enable="false",
-                        group_consumer_session_timeout_ms=60_000, broker_session_timeout_ms=90_000) as cluster:
+                        broker_session_timeout_ms=90_000, **LONG_SESSIONS) as cluster:
         for id_, node in enumerate(cluster.nodes, 1):
             node.address = add_authorizer(node, alice="wonder")
             node.settings["broker.rack"] = f"rack-{id_}"
@@ -289,18 +292,26 @@ def test_records_are_browsed_from_an_offset_or_a_time(site):
 
     def read(**arguments):
         return [n for page in console.browse("browsed", **arguments) for n in numbers(page)]
+
+    def full_pages(expected, **arguments):
+        """A page that takes more than 250 ms may be shorter than its limit. Every attempt must have all records."""
+        def attempt():
+            pages = list(console.browse("browsed", limit=5, **arguments))
+            assert_equal([n for page in pages for n in numbers(page)], expected)
+            return [len(page["items"]) for page in pages] == [5, 5, 2] and pages
+        return wait_for_records(attempt, "full pages")
     assert_equal(read(from_="oldest"), list(range(12)))
     assert_equal(read(limit=4), [8, 9, 10, 11])
     assert_equal(read(from_="offset", at=4), [8, 9, 10, 11])
     assert_equal(read(from_="offset", at=3, partition=1), [7, 9, 11])
     assert_equal(read(from_="time", at=start + 7), [7, 8, 9, 10, 11])
     assert_equal(read(from_="time", at=start + 12) + read(from_="offset", at=LARGEST), [])
-    pages = list(console.browse("browsed", from_="oldest", limit=5))
+    pages = full_pages(list(range(12)), from_="oldest")
     assert_equal([numbers(page) for page in pages], [[0, 1, 2, 3, 4], [5, 6, 7, 8, 9], [10, 11]])
     assert_equal(column(pages, "remaining", "problems"), [("7", []), ("2", []), ("0", [])])
     assert_equal(column(pages[0]["items"][3:4], "partition", "offset", "timestamp"), [(1, "1", str(start + 3))])
 
-    pages = list(console.browse("browsed", direction="backward", limit=5))
+    pages = full_pages(list(range(12))[::-1], direction="backward")
     assert_equal([numbers(page) for page in pages], [[11, 10, 9, 8, 7], [6, 5, 4, 3, 2], [1, 0]])
     assert_equal(read(direction="backward", from_="offset", at=2), [3, 2, 1, 0])
     assert_equal(read(direction="backward", search="1"), [11, 10, 1])
@@ -360,13 +371,14 @@ def test_a_large_record_is_truncated_but_searched_and_downloaded_whole(site):
 
 def test_records_of_transactions_are_marked(site):
     site.create("marked")
-    producer = confluent_kafka.Producer({"bootstrap.servers": site.nodes[0].bootstrap, "transactional.id": "marking"})
+    producer = confluent_kafka.Producer({"bootstrap.servers": site.nodes[0].bootstrap, "transactional.id": "marking",
+                                         "transaction.timeout.ms": 900_000})
     producer.init_transactions(WAIT_SECONDS)
     for name, end in (("committed", producer.commit_transaction), ("aborted", producer.abort_transaction), ("open", producer.flush)):
         producer.begin_transaction()
         producer.produce("marked", name)
         assert producer.flush(WAIT_SECONDS) == 0
-        end(60)
+        end(WAIT_SECONDS)
     site.write("marked", 0, record_batch([b"plain"]))
 
     def marks(**arguments):
@@ -485,7 +497,7 @@ def test_open_transactions_show_the_groups_that_they_block(site):
     site.member("blocked", "blocked").commit_at(2)
     leaders = [Producer(site.nodes[leader - 1].bootstrap) for leader in site.leaders("blocked")]
     coordinator = Producer(site.coordinator("slow-writer", 1).bootstrap)
-    owner = coordinator.own("slow-writer", 300_000)
+    owner = coordinator.own("slow-writer", 900_000)
     eventually(lambda: coordinator.add("slow-writer", owner, "blocked", 0))
     leaders[0].write("slow-writer", owner, "blocked", 0, [b"open"])
     leaders[1].leave_hanging(BEYOND_DOUBLE, "blocked", 1)

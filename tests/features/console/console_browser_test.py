@@ -38,7 +38,7 @@ def shared_console(request):
     need_browser()
     settings = {"cairn.console.changes.enable": "true", "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
                 "share.coordinator.state.topic.num.partitions": 1, "group.streams.session.timeout.ms": 900_000,
-                "group.streams.max.session.timeout.ms": 900_000}
+                "group.streams.max.session.timeout.ms": 900_000, "broker.session.timeout.ms": 90_000}
     with chromium() as browser, module_cluster(request, 3, **settings) as cluster:
         console = ConsoleWindow(browser, cluster.start())
         console.needle_time = int(time.time() * 1000) - 60_000
@@ -435,7 +435,7 @@ def leave_transaction_open(cluster, name, topic):
 def join_streams_group(cluster, name, client_id):
     """The member sends no further heartbeat, so it stays until its session expires."""
     with contextlib.closing(NamedClient(cluster.nodes[0].bootstrap, client_id)) as client:
-        _, coordinator = coordinator_of(client, name, 0)
+        _, coordinator = wait_until(lambda: (found := coordinator_of(client, name, 0))[0] == 0 and found, "a coordinator")
     with contextlib.closing(NamedClient(cluster.nodes[coordinator - 1].bootstrap, client_id)) as client:
         error = NewerGroup(client, name).streams_heartbeat("a", 0, [], [("0", ["orders"], [], [], [], [], [])], process="p")[0]
     assert error == 0, error

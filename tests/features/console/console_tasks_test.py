@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Whole tasks of an operator in headless Chromium, on a node with logins and a schema registry."""
+import contextlib
 import json
 import struct
 
@@ -12,7 +13,8 @@ from findings import ALONE
 from module_cluster import module_cluster
 from protection import ADMIN, PASSWORD, add_authorizer
 from schema_registry import schema_registry
-from waiting import WAIT_SECONDS
+from waiting import WAIT_SECONDS, wait_for_records
+from wire import Client
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(50)]
 
@@ -84,7 +86,9 @@ def test_records_are_shown_in_a_chosen_format_and_downloaded_whole(console):
             producer.begin_transaction()
             producer.produce("mixed", value, key=struct.pack(">q", -2**62 - 1))
             assert producer.flush(WAIT_SECONDS) == 0
-            end(60)
+            end(WAIT_SECONDS)
+    with contextlib.closing(Client(console.cluster.bootstrap)) as client:
+        wait_for_records(lambda: client.latest_offset("mixed") == 4, "the abort marker")
     log_in(console)
     console.visit("topics")
     console.find("td a", "mixed")

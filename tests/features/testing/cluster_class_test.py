@@ -55,7 +55,7 @@ def test_records_survive_a_fault_of_the_leader(three, fault, remedy):
     with pytest.raises(CairnError, match=f"node {victim} is down"):
         three.wait_until_healthy()
     getattr(three, remedy)(victim)
-    three.wait_until_healthy()
+    three.wait_until_healthy(WAIT_SECONDS)
     assert three.run("consume", "orders", "--exit") == "before\nafter\n"
 
 
@@ -67,7 +67,7 @@ def test_nodes_start_one_by_one_after_all_were_killed(three):
         three.leader("orders")
     three.start(1)
     three.start()
-    three.wait_until_healthy()
+    three.wait_until_healthy(WAIT_SECONDS)
     assert three.run("consume", "orders", "--exit") == "kept\n"
 
 
@@ -94,7 +94,7 @@ def test_mistakes_are_named_and_change_nothing(three, folder):
         three.kill(0)
     with pytest.raises(ValueError, match="no partition 6"):
         three.leader("orders", 6)
-    three.wait_until_healthy()
+    three.wait_until_healthy(WAIT_SECONDS)
     three.kill(1)
     with pytest.raises(CairnError, match="node 1 is not running"):
         three.pause(1)
@@ -169,7 +169,7 @@ def test_commands_wait_for_each_other_and_a_crash_is_noticed(three):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(three.stop, three.nodes[:2]))
     three.start()
-    three.wait_until_healthy()
+    three.wait_until_healthy(WAIT_SECONDS)
     victim = three.leader("orders")
     os.kill(int((three.directory / f"node-{victim}/pid").read_text()), signal.SIGKILL)
     wait_until(lambda: three.leader("orders") != victim, "another leader")
@@ -245,7 +245,7 @@ def test_parallel_clusters_have_ports_of_their_own_also_while_their_nodes_are_do
             one.close()
 
 
-OWNER = "import sys, time, cairn_testing; cairn_testing.Cluster(3, parent=sys.argv[1]).pause(2); print(flush=True); time.sleep(300)"
+OWNER = "import signal, sys, cairn_testing; cairn_testing.Cluster(3, parent=sys.argv[1]).pause(2); print(flush=True); signal.pause()"
 
 
 @pytest.mark.parametrize("moment", ["starting", "paused"])
