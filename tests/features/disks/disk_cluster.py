@@ -21,6 +21,9 @@ from wire import Client, in_time, record_batch, records
 
 PLAIN, EXT4, XFS = "plain", "ext4", "xfs"
 TOPIC, PARTITIONS = "orders", 6
+# With these, neither a timeout of the producer nor a leader's check of its followers ends a wait for a failover.
+NO_CLIENT_TIMEOUTS = {"request.timeout.ms": 900_000, "delivery.timeout.ms": 1_800_000}
+NO_LAG_TIMEOUT = {"replica_lag_time_max_ms": 10 * WAIT_SECONDS * 1000}
 PARTITION_CHANGE_RECORD = b"\x01\x05"  # the frame version and the type
 
 Partition = collections.namedtuple("Partition", "leader isr replicas")
@@ -153,12 +156,12 @@ class DiskCluster(Cluster):
         self.cli("--timeout", WAIT_SECONDS, "topic", "create", topic, *assignments, *configs)
         self.await_preferred_leaders(topic)
 
-    def await_partitions(self, condition, what, topic=TOPIC, among=None, seconds=WAIT_SECONDS):
+    def await_partitions(self, condition, what, topic=TOPIC, among=None):
         """Waits until each of these brokers, by default all, reports that the condition holds for every partition."""
         def holds(node):
             found = node.leaders_and_isrs(topic)
             return found and all(condition(Partition(*state, self.places[topic][index])) for index, state in found.items())
-        wait_until(lambda: all(map(holds, among or self.brokers)), what, seconds)
+        wait_until(lambda: all(map(holds, among or self.brokers)), what)
 
     def await_in_sync(self, topic=TOPIC):
         self.await_partitions(lambda one: one.leader > 0 and len(one.isr) == len(one.replicas), f"full ISRs of {topic}", topic)
@@ -167,9 +170,9 @@ class DiskCluster(Cluster):
         self.await_partitions(lambda one: one.leader == one.replicas[0] and len(one.isr) == len(one.replicas),
                               f"preferred leaders and full ISRs of {topic}", topic)
 
-    def await_excluded(self, node, seconds=WAIT_SECONDS):
+    def await_excluded(self, node):
         self.await_partitions(lambda one: one.leader > 0 and node.id not in (one.leader, *one.isr),
-                              f"the removal of node {node.id} from leadership and the ISRs", among=self.others(node), seconds=seconds)
+                              f"the removal of node {node.id} from leadership and the ISRs", among=self.others(node))
 
     def elect_preferred_leaders(self, topic=TOPIC):
         """The election is repeated, because it fails while the disk of a preferred replica still counts as unhealthy."""
@@ -193,10 +196,10 @@ class DiskCluster(Cluster):
         return {(partition, offset): value for offset, value in zip(offsets, values)}
 
     @contextlib.contextmanager
-    def producing(self, library=LIBRDKAFKA, topic=TOPIC, partitions=PARTITIONS):
+    def producing(self, library=LIBRDKAFKA, topic=TOPIC, partitions=PARTITIONS, properties=None):
         """Yields the producer when the shards have had enough appends to use their journals."""
         need_library(library)
-        with SteadyProducer(library, self.bootstrap, topic, partitions) as producer:
+        with SteadyProducer(library, self.bootstrap, topic, partitions, properties=properties) as producer:
             await_writes(producer, count=40)
             yield producer
 
@@ -206,7 +209,7 @@ class DiskCluster(Cluster):
         assert values
         with SteadyConsumer(library, bootstrap or self.bootstrap, topic, max(values)[0] + 1) as consumer:
             try:
-                wait_for_records(lambda: consumer.has_read(values), "the read of all acknowledged records", WAIT_SECONDS / 2)
+                wait_for_records(lambda: consumer.has_read(values), "the read of all acknowledged records")
             except AssertionError as error:
                 missing = sorted(place for place, _ in values.items() - consumer.values().items())
                 error.add_note(f"{len(missing)} of {len(values)} records are missing or wrong, first at (partition, offset) "
@@ -261,10 +264,10 @@ def need_library(library):
         need_jars()
 
 
-def await_writes(producer, count=1, seconds=WAIT_SECONDS):
+def await_writes(producer, count=1):
     """Waits for `count` new records in every partition."""
     since = time.monotonic()
-    wait_until(lambda: producer.has_written(since, count), f"a write of {producer.library} to every partition", seconds)
+    wait_until(lambda: producer.has_written(since, count), f"a write of {producer.library} to every partition")
 
 
 @contextlib.contextmanager

@@ -4,13 +4,12 @@ import time
 
 import pytest
 
-from disk_cluster import EXT4, PARTITIONS, XFS, await_writes, cases, disk_cluster, long
+from disk_cluster import EXT4, NO_CLIENT_TIMEOUTS, NO_LAG_TIMEOUT, PARTITIONS, XFS, await_writes, cases, disk_cluster, long
 from loop_disk import MIB
 from steady_clients import LIBRDKAFKA
 from waiting import WAIT_SECONDS, wait_until
 from wire import record_batch
 
-BEFORE_REQUEST_TIMEOUT = 25  # also below replica.lag.time.max.ms, after which any leader removes a follower
 BULK, BULK_BYTES = "bulk", 80 * MIB  # a disk counts as full until 48 MiB are free
 PROMPT_DELETION = {"log_segment_delete_delay_ms": 500}
 
@@ -39,11 +38,11 @@ def survive_full_disk(cluster, victim, library, end_node):
     cluster.create()
     cluster.create(BULK, places=[[victim.id]], min_insync_replicas=1)
     write_bulk(cluster, acks=-1)
-    with cluster.producing(library) as producer:
+    with cluster.producing(library, properties=NO_CLIENT_TIMEOUTS) as producer:
         began = time.monotonic()
         victim.disk.fill()
-        cluster.await_excluded(victim, BEFORE_REQUEST_TIMEOUT)
-        await_writes(producer, seconds=BEFORE_REQUEST_TIMEOUT)
+        cluster.await_excluded(victim)
+        await_writes(producer)
         print(f"the longest pause of {library} was {producer.longest_pause(began):.1f} s")
         await_health(cluster, 1)
         wait_until(lambda: "unhealthy_disk" in cluster.cli("cluster", "health", "--json", code=1), "a report of the disk")
@@ -51,7 +50,7 @@ def survive_full_disk(cluster, victim, library, end_node):
         end_node(victim)
         victim.disk.fill()  # a shutdown frees space
         cluster.restart([victim])
-        await_writes(producer, count=10, seconds=BEFORE_REQUEST_TIMEOUT)
+        await_writes(producer, count=10)
 
         cluster.cli("--timeout", WAIT_SECONDS, "topic", "delete", BULK)
         await_recovery(cluster, victim)
@@ -61,7 +60,7 @@ def survive_full_disk(cluster, victim, library, end_node):
 
 @cases((EXT4, LIBRDKAFKA))
 def test_a_broker_with_a_full_disk_restarts_and_rejoins(storage, library):
-    with disk_cluster(storage, **PROMPT_DELETION) as cluster:
+    with disk_cluster(storage, **PROMPT_DELETION, **NO_LAG_TIMEOUT) as cluster:
         survive_full_disk(cluster, cluster.plain_broker(), library, lambda node: node.kill())
 
 
@@ -69,7 +68,7 @@ def test_a_broker_with_a_full_disk_restarts_and_rejoins(storage, library):
 @pytest.mark.seconds(300)
 @cases()
 def test_the_active_controller_with_a_full_disk_stops_and_rejoins(storage, library):
-    with disk_cluster(storage, **PROMPT_DELETION) as cluster:
+    with disk_cluster(storage, **PROMPT_DELETION, **NO_LAG_TIMEOUT) as cluster:
         survive_full_disk(cluster, cluster.active(), library, lambda node: node.stop())
 
 

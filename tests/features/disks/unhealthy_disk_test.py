@@ -4,19 +4,18 @@ import time
 
 import pytest
 
-from disk_cluster import EXT4, XFS, await_writes, cases, disk_cluster
+from disk_cluster import EXT4, NO_CLIENT_TIMEOUTS, NO_LAG_TIMEOUT, XFS, await_writes, cases, disk_cluster
 from steady_clients import JAVA, LIBRDKAFKA
-
-BEFORE_REQUEST_TIMEOUT = 25  # a client must not need its own timeout of 30 s to leave the node
+from waiting import wait_until
 
 pytestmark = pytest.mark.seconds(60)
 
 
 def survive_hang(cluster, victim, library):
-    with cluster.producing(library) as producer:
+    with cluster.producing(library, properties=NO_CLIENT_TIMEOUTS) as producer:
         changes, began = victim.partition_changes(), time.monotonic()
         victim.disk.hang()
-        await_writes(producer, seconds=BEFORE_REQUEST_TIMEOUT)
+        await_writes(producer)
         print(f"{library} wrote to every partition again after {producer.longest_pause(began):.1f} s")
         cluster.await_excluded(victim)
         await_writes(producer, count=10)
@@ -35,14 +34,14 @@ def await_return(cluster, victim, producer):
 
 @cases((EXT4, LIBRDKAFKA))
 def test_writes_continue_while_the_device_of_a_broker_hangs(storage, library):
-    with disk_cluster(storage) as cluster:
+    with disk_cluster(storage, **NO_LAG_TIMEOUT) as cluster:
         cluster.create()
         survive_hang(cluster, cluster.plain_broker(), library)
 
 
 @cases((XFS, JAVA))
 def test_writes_continue_while_the_device_of_the_active_controller_hangs(storage, library):
-    with disk_cluster(storage) as cluster:
+    with disk_cluster(storage, **NO_LAG_TIMEOUT) as cluster:
         cluster.create()
         survive_hang(cluster, cluster.active(), library)
 
@@ -64,5 +63,6 @@ def test_a_node_with_slow_flushes_leaves_the_isrs_and_returns(storage, library):
             print(f"excluded after {excluded - began:.1f} s; median latency {1000 * usual:.0f} ms before the fault, "
                   f"and {1000 * producer.median_latency(settled):.0f} ms now")
             cluster.await_excluded(victim)
-            assert cluster.others(victim)[0].leaders_and_isrs("single") == {0: (victim.id, [victim.id])}
+            single = wait_until(lambda: cluster.others(victim)[0].leaders_and_isrs("single"), "a response to Metadata")
+            assert single == {0: (victim.id, [victim.id])}
             await_return(cluster, victim, producer)
