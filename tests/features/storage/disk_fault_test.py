@@ -18,6 +18,8 @@ from log_files import check_with_kafka
 from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import STORAGE_ERROR, Client, batches, record_batch
 
+ROLL_MS = 1500
+
 pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(40)]
 
 
@@ -65,7 +67,7 @@ class Machine:
 @pytest.fixture
 def machine(node):
     seed_random()
-    node.settings |= {"log.segment.bytes": 1 << 20, "log.roll.ms": 1500, "log.flush.offset.checkpoint.interval.ms": 500,
+    node.settings |= {"log.segment.bytes": 1 << 20, "log.roll.ms": ROLL_MS, "log.flush.offset.checkpoint.interval.ms": 500,
                       "log.initial.task.delay.ms": 200}
     machine = Machine(node)
     machine.start()
@@ -77,6 +79,7 @@ def survive_power_losses(machine):
     writes = 0
     for round_ in range(rounds(6)):
         machine.begin_load()
+        machine.await_acknowledgements(1)
         time.sleep(random.uniform(0.1, 1.2))
         machine.disk.set(sync_delay_us=random.choice([0, 0, 3_000, 30_000]))
         time.sleep(random.uniform(0.1, 0.6))
@@ -90,7 +93,7 @@ def survive_short_writes(machine):
     before = machine.disk.injected
     machine.disk.set(short_ppm=300_000)
     machine.begin_load()
-    time.sleep(1.5)
+    time.sleep(ROLL_MS / 1000)  # so that a segment is due to roll during the fault
     machine.await_acknowledgements(100)
     machine.die()
     assert machine.disk.injected > before, "no write was short"
@@ -105,7 +108,7 @@ def survive_full_disk(machine):
     machine.await_acknowledgements(300)
     machine.disk.fail(fault_shim.WRITE | fault_shim.ALLOCATE, errno.ENOSPC, 0.3)
     wait_until(lambda: machine.disk.injected > before, "a write without space")
-    time.sleep(1.5)
+    time.sleep(ROLL_MS / 1000)  # so that a segment is due to roll during the fault
     machine.disk.heal()
     assert not machine.ended(), "a full disk ended the node"
     machine.await_acknowledgements(1, "a record acknowledged after the disk was full")
@@ -233,7 +236,7 @@ def test_failed_reads(shelf, finish):
     shelf.disk.fail(fault_shim.READ, share=0.1, only=victim)
     wait_until(lambda: shelf.read(shelf.faulty[0]) == STORAGE_ERROR, "an error for who reads there")
     shelf.disk.heal()
-    assert shelf.codes() == offline
+    wait_for_records(lambda: shelf.codes() == offline, "an error from every shard for the failed directory")
     assert {p: shelf.add(p) for p in range(4)} == offline
     assert [code for code, _ in directories(shelf.client).values()] == [0, STORAGE_ERROR]
     # The next start cannot read it either: that is no reason to take the log for shorter than it is.

@@ -11,7 +11,8 @@ import fault_shim
 from fault_shim import SHIM, FaultyDisk, preloaded
 from log_directories import directories
 from log_files import check_with_kafka
-from waiting import wait_until
+from replica_placement import STABLE_LEADERS
+from waiting import wait_for_records, wait_until
 from wire import STORAGE_ERROR, Client, record_batch
 
 PARTITIONS = 6
@@ -31,7 +32,7 @@ def produce_to_all(client, topic, value):
 def check_failure(node, a, b, disk):
     client = Client(node.bootstrap)
     assert client.create_topic("spread", PARTITIONS) == 0
-    wait_until(lambda: set(produce_to_all(client, "spread", b"first").values()) == {0}, "produce to all")
+    wait_for_records(lambda: set(produce_to_all(client, "spread", b"first").values()) == {0}, "produce to all")
     held = directories(client)
     in_b = {index for topic, index in held[str(b)][1] if topic == "spread"}
     assert len(in_b) == PARTITIONS // 2, held
@@ -39,8 +40,8 @@ def check_failure(node, a, b, disk):
     disk.fail(fault_shim.WRITE | fault_shim.ALLOCATE | fault_shim.SYNC)
     codes = produce_to_all(client, "spread", b"second")
     assert codes == {index: STORAGE_ERROR if index in in_b else 0 for index in range(PARTITIONS)}, codes
-    held = directories(client)
-    assert held[str(b)][0] == STORAGE_ERROR and held[str(a)][0] == 0, held
+    wait_until(lambda: directories(client)[str(b)][0] == STORAGE_ERROR, "the report of the failed directory")
+    assert directories(client)[str(a)][0] == 0
     # What is read from the others, and what is new, is not touched by it.
     whole = next(iter(set(range(PARTITIONS)) - in_b))
     assert [value for _, value in client.read_all("spread", whole)][-1] == b"second"
@@ -112,13 +113,12 @@ def leaders(clients, topic, value):
                     found[index] = number
                     break
         return len(found) == PARTITIONS
-    wait_until(all_led, "a leader for each partition")
+    wait_for_records(all_led, "a leader for each partition")
     return found
 
 
-@pytest.mark.cluster(size=3, min_insync_replicas=1, broker_session_timeout_ms=90_000)
+@pytest.mark.cluster(size=3, min_insync_replicas=1, **STABLE_LEADERS)
 def test_other_replicas_lead_the_partitions_of_a_failed_directory(cluster, disk):
-    """The long session timeout keeps a stall of a few seconds from fencing a broker and moving its leaderships."""
     nodes = cluster.nodes
     first, b = nodes[0], disk.root
     a = first.directory / "a"

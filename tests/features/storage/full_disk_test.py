@@ -12,11 +12,12 @@ from chaos_cluster import SmallDisk, private_mounts
 from clusters import temporary_node
 from command_line import Cli
 from join_and_sync import join, sync
+from left_open import repeat
 from log_files import check_with_kafka
 from needs import skip
 from node_metrics import metrics
-from waiting import WAIT_SECONDS, wait_for_records, wait_until
-from wire import DELETE_TOPICS, FIND_COORDINATOR, STORAGE_ERROR, Client, array, in_time, record_batch, string
+from waiting import WAIT_SECONDS, poll, wait_for_records, wait_until
+from wire import DELETE_TOPICS, FIND_COORDINATOR, REQUEST_TIMEOUT_MS, STORAGE_ERROR, Client, array, in_time, record_batch, string
 
 COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, REBALANCE_IN_PROGRESS = 15, 16, 27
 NEVER_MS = 600_000
@@ -63,7 +64,7 @@ def client(node):
 
 
 def delete_topic(client, name):
-    answer = client.call(DELETE_TOPICS, 1, array([string(name)]) + struct.pack(">i", 10000))
+    answer = client.call(DELETE_TOPICS, 1, array([string(name)]) + struct.pack(">i", REQUEST_TIMEOUT_MS))
     answer.take(8), answer.string()
     return answer.number("h")
 
@@ -82,18 +83,18 @@ def test_records_are_refused_and_the_log_says_so_once(node, client):
 
 
 def rejected_produces(node):
-    errors = metrics(node)["kafka_network_requestmetrics_errors_total"]
+    errors = metrics(node).get("kafka_network_requestmetrics_errors_total", {})
     return sum(count for labels, count in errors.items() if '"Produce"' in labels and "KAFKA_STORAGE_ERROR" in labels)
 
 
 def test_a_producer_is_told_why(node):
-    producer = subprocess.Popen(Cli(node.bootstrap).command("produce", "fresh"), stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    command = Cli(node.bootstrap, "--timeout", NEVER_MS // 1000).command("produce", "fresh")
+    producer = subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     producer.stdin.write("x\n")
     producer.stdin.flush()
-    for _ in range(2):  # the first lets it deliver what it has, the second ends it
-        before = rejected_produces(node)
-        wait_until(lambda: rejected_produces(node) >= before + 2, "a retry of the producer")
-        producer.terminate()
+    wait_until(lambda before=rejected_produces(node): rejected_produces(node) >= before + 2, "a retry of the producer")
+    # The first signal lets it deliver what it has. A later one ends it within a second, unless it follows the first at once.
+    wait_until(lambda: producer.terminate() or poll(lambda: producer.poll() is not None, 2), "the exit of the producer")
     _, said = producer.communicate(timeout=WAIT_SECONDS)
     assert producer.returncode == 1 and "disk is full" in said, said
 
@@ -123,7 +124,7 @@ def test_all_goes_on_once_there_is_room(node, disk, client):
     wait_for_records(lambda: client.produce("fresh", 0, record_batch([b"x"]))[0] == 0, "a record taken")
     assert client.create_topic("new") == 0
     wait_until(lambda: "is healthy again (it was full)" in node.log.read_text(), "the line about the room")
-    code, generation, _, _, me, _ = join(client, 1, "later")
+    code, generation, _, _, me, _ = repeat(lambda: join(client, 1, "later", timeout_ms=NEVER_MS))
     assert code == 0 and sync(client, "later", generation, me, [(me, b"mine")]) == (0, b"mine"), code
 
 

@@ -8,6 +8,7 @@ import pytest
 
 from crash_load import Load, rounds, seed_random
 from log_files import check_with_kafka
+from waiting import wait_for_records
 
 pytestmark = pytest.mark.seconds(15)
 
@@ -19,6 +20,7 @@ def test_acknowledged_records_survive_kills(node):
     load = Load(node)
     for round_ in range(rounds(8)):
         writers = load.begin()
+        wait_for_records(lambda before=load.count(): load.count() > before, "an acknowledgement")
         time.sleep(random.uniform(0.05, 1.5))
         node.kill()
         writers.join()
@@ -27,4 +29,3 @@ def test_acknowledged_records_survive_kills(node):
     node.stop()
     check_with_kafka(node.directory / "data")
     node.start()
-    assert load.count() > 0
