@@ -7,6 +7,7 @@ import json
 import re
 import shlex
 import shutil
+import signal
 import subprocess
 
 import pytest
@@ -14,7 +15,7 @@ import pytest
 import kafka_process
 from cairn_process import CAIRN
 from needs import go_without, has_jars, lacks_client
-from waiting import WAIT_SECONDS, wait_until
+from waiting import WAIT_SECONDS, eventually, wait_until
 
 SIZE, RECORDS = 3, 40
 
@@ -28,8 +29,8 @@ def command(bootstrap, *arguments, stdin=None):
     return done.returncode, done.stdout + done.stderr
 
 
-def succeed(*arguments, **more):
-    code, output = command(*arguments, **more)
+def succeed(bootstrap, *arguments, **more):
+    code, output = command(bootstrap, *(["--timeout", WAIT_SECONDS] if bootstrap else []), *arguments, **more)
     assert code == 0, (arguments, output)
     return output
 
@@ -119,6 +120,11 @@ def check_commands_report_the_lost_quorum(nodes):
     code, output = command(alive, "cluster", "health")
     assert code == 1 and "controllers 2 and 3" in output, output  # a surviving leader has not detected the failure yet
     wait_until(lambda: command(alive, "cluster", "quorum")[0] == 1, "the loss of the quorum")
+    eventually(lambda: check_reports_without_a_leader(alive))
+
+
+def check_reports_without_a_leader(alive):
+    """The short timeouts must expire. On a slow machine they can expire before the command has found the cause."""
     changes = (["topic", "create", "new"], ["cluster", "reassign", "--list"], ["config", "set", "topic", "orders", "retention.ms=5"])
     commands = [["cluster", "quorum"], ["cluster", "health"], ["cluster", "health", "--json"], ["cluster", "info"],
                 *(["--timeout", 6, *words] for words in changes)]
@@ -143,11 +149,14 @@ def check_produce_reports_too_few_replicas(nodes):
     first = nodes[0].bootstrap
     succeed(first, "config", "set", "topic", "orders", "min.insync.replicas=3")
     nodes[2].kill()
-    assert "readers" in succeed(first, "--timeout", 20, "group", "list"), "no other broker took over the group"
+    assert "readers" in succeed(first, "group", "list"), "no other broker took over the group"
     wait_until(lambda: "rejects acks=all" in command(first, "cluster", "health")[1], "the rejection of acks=all")
-    code, output = command(first, "--timeout", 6, "produce", "orders", stdin="rejected\n")
-    assert code == 1 and "still waiting: NOT_ENOUGH_REPLICAS: orders-" in output, output
-    assert ": ISR " in output and "min.insync.replicas 3" in output and "1 of 1 records" in output, output
+
+    def is_explained():
+        code, output = command(first, "--timeout", 6, "produce", "orders", stdin="rejected\n")
+        assert code == 1 and "still waiting: NOT_ENOUGH_REPLICAS: orders-" in output, output
+        assert ": ISR " in output and "min.insync.replicas 3" in output and "1 of 1 records" in output, output
+    eventually(is_explained)  # on a slow machine, the timeout can expire before the first response
     succeed(first, "config", "set", "topic", "orders", "--unset", "min.insync.replicas")
     nodes[2].start()
     wait_until(lambda: command(first, "cluster", "health")[0] == 0, "a healthy cluster")
@@ -172,7 +181,7 @@ def test_two_of_three_disks_are_lost(cluster):
     offsets, nodes = start_with_records(cluster), cluster.nodes
     check_produce_reports_too_few_replicas(nodes)
     for node in nodes[1:]:  # both at once, or the third would help to fence the second
-        node.process.kill()
+        node.process.send_signal(signal.SIGSTOP)
     for node in nodes[1:]:
         node.kill()
     check_commands_report_the_lost_quorum(nodes)

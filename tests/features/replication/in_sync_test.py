@@ -82,7 +82,7 @@ def test_a_single_node_grows_to_four_without_a_restart(cluster, node, cli):
     for one in cluster.nodes:
         await_state(one, 200, "in sync")
     await_rest(cli, lambda report: len(loads(report)) == 4 and all(loads(report).values()))
-    assert [voter["node"] for voter in cli.json("cluster", "quorum")["voters"]] == [1, 2, 3]
+    wait_until(lambda: [voter["node"] for voter in cli.json("cluster", "quorum")["voters"]] == [1, 2, 3], "three voters")
     cli("topic", "create", "late")
     assert {topic["topic"]: topic["replicas"] for topic in cli.json("topic", "list")} == {"automatic": 1, "early": 1, "late": 3}
     cli("cluster", "health", "--wait", WAIT_SECONDS)

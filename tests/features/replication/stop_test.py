@@ -14,10 +14,13 @@ import time
 import pytest
 
 from node_metrics import metrics
-from waiting import WAIT_SECONDS, wait_for_records, wait_until
+from waiting import WAIT_SECONDS, poll, wait_for_records, wait_until
 from wire import Client, record_batch
 
 STOPS, PRODUCERS = 6, 4
+NEVER_SECONDS = 10 * WAIT_SECONDS
+SCRUBBED_RECORDS, RECORD_BYTES = 20_000, 1000
+SCRUB_RATE = SCRUBBED_RECORDS * RECORD_BYTES // NEVER_SECONDS
 
 pytestmark = pytest.mark.seconds(15)
 
@@ -68,7 +71,8 @@ def test_a_stopped_command_delivers_what_it_has(node, cli, insisting):
     def stored():
         return cli("consume", "t", "-p", "0", "-o", "-5", "--exit").splitlines()
     cli("topic", "create", "t")
-    process = subprocess.Popen(cli.command("produce", "t", "-p", "0"), stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    process = subprocess.Popen(cli.command("--timeout", NEVER_SECONDS, "produce", "t", "-p", "0"),
+                               stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     try:
         give_line(process, "first")
         wait_for_records(lambda: "first" in stored(), "the first line")
@@ -78,8 +82,7 @@ def test_a_stopped_command_delivers_what_it_has(node, cli, insisting):
         process.terminate()
         assert "are acknowledged; interrupt again" in process.stderr.readline()
         if insisting:
-            process.terminate()
-            wait_until(lambda: process.poll() is not None, "the command's exit while the broker is away")
+            wait_until(lambda: exits_on_signal(process), "the command's exit while the broker is away")
         node.process.send_signal(signal.SIGCONT)
         process.wait(WAIT_SECONDS)
     finally:
@@ -88,6 +91,12 @@ def test_a_stopped_command_delivers_what_it_has(node, cli, insisting):
     assert process.returncode == 1 and "stopped before the end of the input" in said, (process.returncode, said)
     assert ("may have been written" in said) == insisting, said
     assert insisting or "last" in stored()
+
+
+def exits_on_signal(process):
+    """The command ignores a second signal that follows the first at once. After any other, it exits within a second."""
+    process.terminate()
+    return poll(lambda: process.poll() is not None, 3)
 
 
 def give_line(process, line):
@@ -120,12 +129,12 @@ def test_a_restart_of_all_nodes_is_not_reported_as_a_failure(cluster, cli):
         assert not alarms, alarms
 
 
-@pytest.mark.cluster(size=3, cairn_log_scrub_interval_ms=1000, cairn_log_scrub_bytes_per_second=100_000)
+@pytest.mark.cluster(size=3, cairn_log_scrub_interval_ms=1000, cairn_log_scrub_bytes_per_second=SCRUB_RATE)
 def test_a_stop_does_not_wait_for_the_scrub(node, cli):
-    """The pass would take more than three minutes."""
+    """The pass would take much longer than the wait for the stop."""
     cli("topic", "create", "t", "--partitions", 6)
-    cli("perf", "produce", "t", "--records", 20_000, "--size", 1000)
-    wait_until(lambda: sum(metrics(node).get("cairn_log_scrubbed_bytes_total", {}).values()) > 300_000, "the scrub")
+    cli("perf", "produce", "t", "--records", SCRUBBED_RECORDS, "--size", RECORD_BYTES)
+    wait_until(lambda: sum(metrics(node).get("cairn_log_scrubbed_bytes_total", {}).values()) > 3 * SCRUB_RATE, "the scrub")
     node.stop()
 
 
