@@ -3,14 +3,16 @@
 frozen, in random order. The copy has each record once, and in order. CAIRN_SECONDS and CAIRN_SEED control the faults."""
 import contextlib
 import os
+import pathlib
 import random
+import re
 import signal
 import time
 
 import pytest
 
-from copiers import Copier, assert_copied, example, feed
-from waiting import WAIT_SECONDS
+from copiers import Copier, assert_copied, committed, example, feed
+from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = pytest.mark.seconds(30)
 SECONDS = int(os.environ.get("CAIRN_SECONDS", 20))
@@ -24,11 +26,17 @@ def freeze(process, seconds):
     process.send_signal(signal.SIGCONT)
 
 
+def handles_sigterm(process):
+    """A copier that has just started is still killed by the signal."""
+    caught = re.search(r"SigCgt:\s*(\w+)", pathlib.Path(f"/proc/{process.pid}/status").read_text())[1]
+    return int(caught, 16) >> (signal.SIGTERM - 1) & 1
+
+
 def inject_faults(cluster, copiers, chance):
     """One fault at a time, because the cluster tolerates the loss of one node."""
     kills = {"copier": 0, "node": 0, "frozen": 0}
+    wait_for_records(lambda: any(committed(cluster.bootstrap, "to", PARTITIONS)), "the first committed copy")
     end = time.monotonic() + SECONDS
-    time.sleep(2)
     freeze(copiers[0].process, 7)  # the group continues without it, and it resumes within a transaction
     while time.monotonic() < end:
         time.sleep(chance.uniform(0.1, 1.5))
@@ -71,5 +79,7 @@ def test_the_copy_is_exact_while_copiers_and_nodes_fail(cluster, cli):
             assert feeder.wait(WAIT_SECONDS) == 0, "the lines were not delivered"
         assert_copied(cluster.bootstrap, "to", [count] * PARTITIONS)
         for copier in copiers:
-            copier.process.terminate()
-            assert copier.process.wait(WAIT_SECONDS) == 0, "a copier failed"
+            process = copier.process
+            wait_until(lambda process=process: process.poll() is not None or handles_sigterm(process), "the start of a copier")
+            process.terminate()
+            assert process.wait(WAIT_SECONDS) == 0, "a copier failed"

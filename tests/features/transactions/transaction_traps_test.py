@@ -12,6 +12,7 @@ import pytest
 from cairn_process import CAIRN, run
 from left_open import repeat
 from needs import go_without, lacks_client
+from replica_placement import STABLE_LEADERS, partitions
 from transaction_wire import (
     READ_COMMITTED,
     READ_UNCOMMITTED,
@@ -43,10 +44,10 @@ LOADING, NOT_COORDINATOR, OLD_EPOCH, UNSTABLE = 14, 16, 47, 88
 COMMIT, ABORT = True, False
 
 
-def create_topic(node, partitions=1, **configs):
+def create_topic(node, count=1, **configs):
     client = Client(node.bootstrap)
-    assert client.create_topic("t", partitions, **configs) == 0
-    wait_until(lambda: client.latest_offset("t", partitions - 1) is not None, "the leaders")
+    assert client.create_topic("t", count, **configs) == 0
+    wait_until(lambda: client.latest_offset("t", count - 1) is not None, "the leaders")
     return client
 
 
@@ -75,7 +76,7 @@ def test_consecutive_transactions_get_no_error_V4_C40_R11(node, client):
 
 
 def test_batches_that_wait_for_the_coordinator_together_arrive_whole_V9_V13(node):
-    client = create_topic(node, partitions=8)
+    client = create_topic(node, count=8)
     owner = Owner(node.bootstrap, "a")
     others = [Client(node.bootstrap) for _ in range(8)]
     for partition, other in enumerate(others):
@@ -135,7 +136,8 @@ def test_a_transaction_survives_a_kill_at_every_step_C32_C38_O9(node, client):
         node.kill()
         node.start()
         owner.client = Client(node.bootstrap)
-        assert coordinator_of(owner.client, "a", 1)[0] == 0 and coordinator_of(owner.client, "g", 0)[0] == 0
+        assert repeat(lambda: coordinator_of(owner.client, "a", 1))[0] == 0
+        assert repeat(lambda: coordinator_of(owner.client, "g", 0))[0] == 0
         wait_until(lambda: owner.client.latest_offset("t") is not None, "the leader")
         assert (code := step()) in (0, UNSTABLE), code
     wait_for_records(lambda: stable_offset(owner.client, "g", "t") == (0, 7), "the committed offset")
@@ -225,23 +227,23 @@ def test_hanging_offset_commits_are_found_P6(node, client):
     wait_for_records(lambda: found() == [("__consumer_offsets", 4711)], "a hanging transaction of offsets")
 
 
-@pytest.mark.cluster(size=3)
+@pytest.mark.cluster(size=3, **STABLE_LEADERS)
 def test_other_nodes_return_not_coordinator_and_a_new_leader_detects_a_retry_C34_V15(cluster):
     client = Client(cluster.nodes[0].bootstrap)
     assert client.create_topic("t", 1, 3) == 0
     _, coordinator = repeat(lambda: coordinator_of(client, "a", 1))
     owner = Owner(cluster.nodes[coordinator - 1].bootstrap, "a")
-    at_coordinator, owner.client = owner.client, Client(cluster.nodes[coordinator % 3].bootstrap)
+    owner.client = Client(cluster.nodes[coordinator % 3].bootstrap)
     assert owner.end(ABORT) == NOT_COORDINATOR
     body = owner.produce_body("t", [b"once"])
-    leader = wait_until(lambda: at_coordinator.partitions("t")[0][0], "a leader")
+    leader = wait_until(lambda: partitions(cluster, "t"), "the topic on all nodes")[0].leader
 
     def written_at(node):
         return owner.produce_answer(Client(node.bootstrap).call(PRODUCE, 12, body))
     wait_for_records(lambda: written_at(cluster.nodes[leader - 1]) == (0, 0), "the first write")
     cluster.nodes[leader - 1].kill()
     others = [node for node in cluster.nodes if node is not cluster.nodes[leader - 1]]
-    again = wait_until(lambda: [response for response in map(written_at, others) if response[0] == 0], "the retry")
+    again = wait_for_records(lambda: [response for response in map(written_at, others) if response[0] == 0], "the retry")
     assert again == [(0, 0)], again
     cluster.nodes[leader - 1].start()
 
