@@ -13,7 +13,8 @@ import pytest
 
 from command_line import Cli
 from node_metrics import metrics
-from waiting import WAIT_SECONDS, TimedOut, wait_until
+from replica_placement import STABLE_LEADERS
+from waiting import WAIT_SECONDS, TimedOut, wait_for_records, wait_until
 from wire import API_VERSIONS, DESCRIBE_LOG_DIRS, FIND_COORDINATOR, INCREMENTAL_ALTER_CONFIGS, Client, array, in_time, record_batch, string
 
 MESSAGE_TOO_LARGE, INVALID_REPLICATION_FACTOR, INVALID_CONFIG = 10, 38, 40
@@ -198,7 +199,6 @@ def connections_are_limited(node, who, key):
         await_answers(waiting)
         for client in (*clients, waiting):
             client.close()
-        time.sleep(0.1)
     change(node, who, unset=[key])
     clients = [connect(node) for _ in range(6)]
     await_answers(*clients)
@@ -214,27 +214,28 @@ def test_connections_of_a_listener_are_limited(node):
     connections_are_limited(node, 1, "listener.name.plaintext.max.connections")
 
 
-def seconds_of_connections(node, count, at_most):
+def seconds_of_connections(node, count):
     began = time.monotonic()
     for _ in range(count):
         client = connect(node)
         await_answers(client)
         client.close()
-        if time.monotonic() - began > at_most:
-            raise TimedOut(f"{count} connections were not served within {at_most} s")
+        if time.monotonic() - began > WAIT_SECONDS:
+            raise TimedOut(f"{count} connections were not served within {WAIT_SECONDS} s")
     return time.monotonic() - began
 
 
 def the_rate_of_new_connections_is_limited(node, who, key):
     def await_unlimited():
-        seconds_of_connections(node, 1000, at_most=25)  # they would take 47 s at 20 a second
+        seconds_of_connections(node, 2 * WAIT_SECONDS)  # at one a second, they would time out
 
     await_unlimited()
     change(node, who, f"{key}=20")
     wait_until(lambda: shown(node, key)[0] == "20", "the change")
     for when in restarts(node):  # 60 at once are what the three windows of a second let pass
-        took = seconds_of_connections(node, 80, at_most=15)
+        took = seconds_of_connections(node, 80)
         assert took > 0.95, f"{when}: eighty connections at 20 a second took {took:.2f} s"
+    change(node, who, f"{key}=1")
     change(node, who, unset=[key])
     await_unlimited()
 
@@ -286,9 +287,9 @@ def test_a_cordoned_broker_gets_no_new_partitions(cluster):
         wait_until(lambda: everywhere() == 0, "the controller to hear that it is over")
 
 
-@pytest.mark.cluster(size=3, broker_session_timeout_ms=90_000)
+@pytest.mark.cluster(size=3, replica_lag_time_max_ms=10 * WAIT_SECONDS * 1000, **STABLE_LEADERS)
 def test_the_number_of_fetchers_changes_at_once(cluster):
-    """The long session timeout keeps a stall of a few seconds from fencing a broker and moving its leaderships."""
+    """A follower that no longer fetches stays in the ISR, so it blocks the acknowledgements."""
     client, node = Client(cluster.nodes[0].bootstrap), cluster.nodes[0]
     assert client.create_topic("fetched", partitions=12, replicas=3) == 0
 
@@ -306,7 +307,7 @@ def test_the_number_of_fetchers_changes_at_once(cluster):
     for count in (4, 2, 1):
         change(node, "default", f"num.replica.fetchers={count}")
         wait_until(lambda: fetchers() == {str(number) for number in range(count)}, f"{count} fetchers")
-        assert is_replicated(), count
+        wait_for_records(is_replicated, f"the replication with {count} fetchers")
     change(node, "default", "num.replica.fetchers=4")
     node.stop(), node.start()
     wait_until(lambda: fetchers() == {"0", "1", "2", "3"}, "four fetchers after a restart")

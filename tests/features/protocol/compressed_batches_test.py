@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compressed batches are validated as by Kafka, and a large one does not block its shard."""
 import gzip
+import pathlib
 import struct
 import threading
 import time
@@ -89,20 +90,31 @@ def test_offset_deltas_with_a_gap_are_renumbered(node):
     assert [offset for offset, _ in client.read_all("t")] == [0, 1]
 
 
+def cpu_ticks(node):
+    return sum(map(int, pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rpartition(")")[2].split()[11:13]))
+
+
 @pytest.mark.cluster(cairn_data_shards=1)
 def test_other_requests_are_served_while_a_large_batch_is_validated(node):
-    """The batch expands to 800 MB. A blocked shard would serve no request between its arrival and its response."""
+    """The batch expands to 800 MB. A blocked shard would serve no request between its arrival and its response.
+    The node's CPU time measures the progress of the validation, so the speed of the machine does not matter."""
     client, other = Client(node.bootstrap), Client(node.bootstrap)
     assert client.create_topic("large") == 0 and client.create_topic("small") == 0
     wait_until(lambda: client.latest_offset("large") == 0 and client.latest_offset("small") == 0, "the leaders")
     value = bytes(40_000_000)
-    batch = batch_of(b"".join(gzip.compress(record(i, value), 9) for i in range(20)), 20)
+    packed = gzip.compress(value + varint(0))  # the end of each record is the same gzip member, which saves time
+    batch = batch_of(b"".join(gzip.compress(record(i, value)[:-len(value) - 1]) + packed for i in range(20)), 20)
+    began = cpu_ticks(node)
     client.send(PRODUCE, 3, client.produce_body("large", 0, batch))
     responses = []
     waiting = threading.Thread(target=lambda: responses.append(client.produce_answer(client.receive()[1])))
     waiting.start()
-    served = 0
+    served = []  # the node's CPU time before and after each request
     while waiting.is_alive():
-        served += other.latest_offset("large") == 0
+        before = cpu_ticks(node) - began
+        if other.latest_offset("large") == 0:
+            served.append((before, cpu_ticks(node) - began))
+        time.sleep(0.002)  # these requests must take little of that CPU time
+    total = cpu_ticks(node) - began
     assert responses == [(0, 0)]
-    assert served >= 100
+    assert any(total / 4 < before and after < 3 * total / 4 for before, after in served), (total, served[:5], served[-5:])

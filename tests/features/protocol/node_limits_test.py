@@ -34,7 +34,7 @@ def test_a_reassignment_keeps_its_throttle(cluster, cli):
     cli("cluster", "reassign", "--topic", "moved", "--brokers", "2", "--throttle", str(rate), "--wait")
     took = time.monotonic() - began
     assert took > 0.7 * seconds, took
-    assert all(leader == 2 for leader, _isr in client.partitions("moved").values())
+    wait_until(lambda: all(leader == 2 for leader, _isr in client.partitions("moved").values()), "the new leaders in the metadata")
 
 
 @pytest.mark.cluster(log_cleaner_dedupe_buffer_size=1_200_000, log_cleaner_backoff_ms=50)

@@ -2,20 +2,22 @@
 """Where a broker that looks right trips real clients: version negotiation, topic ids, groups of any
 protocol, what answers promise. Each check says what Apache Kafka 4.4.0 does; the long
 variants run them against Kafka to verify that."""
+import functools
 import struct
 import time
 
 import pytest
 
+import join_and_sync
 from clusters import temporary_node
-from join_and_sync import join, sync
+from join_and_sync import sync
 from waiting import wait_until
 from wire import (API_VERSIONS, CREATE_PARTITIONS, DELETE_ACLS, DELETE_RECORDS, DELETE_TOPICS, DESCRIBE_ACLS,
                   DESCRIBE_CLIENT_QUOTAS, DESCRIBE_CONFIGS, DESCRIBE_GROUPS, DESCRIBE_TOPIC_PARTITIONS,
                   DESCRIBE_USER_SCRAM_CREDENTIALS, FETCH, FIND_COORDINATOR, GZIP, HEARTBEAT, INCREMENTAL_ALTER_CONFIGS,
                   INIT_PRODUCER_ID, JOIN_GROUP, LIST_OFFSETS, LIST_TRANSACTIONS, METADATA, OFFSET_COMMIT, OFFSET_FETCH,
-                  OFFSET_FOR_LEADER_EPOCH, PRODUCE, UNREGISTER_CONTROLLER, Client, Cursor, array, compact,
-                  compact_array, data, record_batch, string)
+                  OFFSET_FOR_LEADER_EPOCH, PRODUCE, REQUEST_TIMEOUT_MS, UNREGISTER_CONTROLLER, Client, Cursor, array,
+                  compact, compact_array, data, record_batch, string)
 
 OFFSET_OUT_OF_RANGE, MESSAGE_TOO_LARGE, INCONSISTENT_GROUP_PROTOCOL, INVALID_REQUEST = 1, 10, 23, 42
 INVALID_TRANSACTION_TIMEOUT, GROUP_ID_NOT_FOUND, MEMBER_ID_REQUIRED, UNKNOWN_TOPIC_ID = 50, 69, 79, 100
@@ -25,6 +27,7 @@ LOADING = (14, 15, 16)
 FETCH_SESSION_ID_NOT_FOUND = 70
 SASL_HANDSHAKE, ILLEGAL_SASL_STATE, SECURITY_DISABLED = 17, 34, 54
 NOWHERE = b"\x07" * 16
+SESSION_MS = 600_000  # no member expires during a case
 
 # What is advertised, as Kafka 4.4.0 does; other APIs are not served yet, and so not advertised.
 SERVED = {0: (0, 13), 1: (4, 18), 2: (1, 11), 3: (0, 13), 8: (2, 10), 9: (1, 10), 10: (0, 6), 11: (0, 9), 12: (0, 4),
@@ -39,6 +42,8 @@ SERVED = {0: (0, 13), 1: (4, 18), 2: (1, 11), 3: (0, 13), 8: (2, 10), 9: (1, 10)
 SETTINGS = {"shared": True, "auto_create_topics_enable": "false", "max_request_partition_size_limit": 2}
 
 pytestmark = [pytest.mark.cluster(**SETTINGS), pytest.mark.kafka(**SETTINGS)]
+
+join = functools.partial(join_and_sync.join, timeout_ms=SESSION_MS)
 
 
 @pytest.fixture(params=[pytest.param("cluster", id="cairn"), pytest.param("kafka", marks=pytest.mark.long)])
@@ -172,7 +177,7 @@ def test_metadata_takes_topic_ids_from_12_on(node):
 
 
 def produce_13(node, topic, batch, client_id="wire"):
-    body = b"\0" + struct.pack(">hi", -1, 10000)
+    body = b"\0" + struct.pack(">hi", -1, REQUEST_TIMEOUT_MS)
     body += compact_array([topic + compact_array([struct.pack(">i", 0) + compact(batch) + b"\0"]) + b"\0"]) + b"\0"
     answer = Client(node.bootstrap).call(PRODUCE, 13, body, client_id)
     assert answer.uvarint() == 2
@@ -255,7 +260,7 @@ def fetch_in_session(client, version, topic, session=0, epoch=0):
 
 
 def delete_topic(client, topic):
-    client.call(DELETE_TOPICS, 1, array([string(topic)]) + struct.pack(">i", 10000))
+    client.call(DELETE_TOPICS, 1, array([string(topic)]) + struct.pack(">i", REQUEST_TIMEOUT_MS))
     wait_until(lambda: client.fetch(topic, 0, 0)[0] == UNKNOWN_TOPIC, f"the deletion of {topic}")
 
 
@@ -412,7 +417,7 @@ def test_any_protocol_type_and_any_bytes_make_a_group(node):
     assert join(other, 1, "odd", kind="connect", protocols=(("v2", odd),))[0] == INCONSISTENT_GROUP_PROTOCOL
     assert join(other, 1, "odd", kind="connect", protocols=())[0] == INCONSISTENT_GROUP_PROTOCOL
     # One that shares v0 is let in; both agree on it.
-    other.send(JOIN_GROUP, 1, string("odd") + struct.pack(">ii", 10000, 10000) + string("") + string("connect") +
+    other.send(JOIN_GROUP, 1, string("odd") + struct.pack(">ii", SESSION_MS, SESSION_MS) + string("") + string("connect") +
                array([string("v0") + data(b"other")]))
     heartbeat = string("odd") + struct.pack(">i", generation) + string(me)
     wait_until(lambda: client.call(HEARTBEAT, 0, heartbeat).number("h") == 27, "a rebalance")
@@ -485,13 +490,15 @@ def altered(client, kind, name, key, operation, value):
 def test_metadata_does_not_say_why_a_topic_could_not_be_created():
     """librdkafka up to 2.8 would take another error for the end of all that it has queued."""
     with temporary_node(default_replication_factor=3) as small:
-        answer = Client(small.bootstrap).call(METADATA, 4, array([string("too-many-replicas")]) + b"\1")
+        request = array([string("too-many-replicas")]) + b"\1"
+        answer = Client(small.bootstrap).call(METADATA, 4, request)
         answer.take(4)
         for _ in range(answer.number("i")):
             answer.take(4), answer.string(), answer.take(4), answer.string()
         answer.string(), answer.take(4)
         assert (answer.number("i"), answer.number("h")) == (1, UNKNOWN_TOPIC)
-        assert "INVALID_REPLICATION_FACTOR" in small.log.read_text()
+        wait_until(lambda: Client(small.bootstrap).call(METADATA, 4, request) and "INVALID_REPLICATION_FACTOR" in small.log.read_text(),
+                   "a log line with the reason")
 
 
 def test_what_is_wrong_with_a_topics_name_is_told(node):
@@ -569,7 +576,7 @@ def test_more_than_ten_thousand_partitions_are_not_added_at_once(node):
     client = Client(node.bootstrap)
     for count, expected in ((10001, 0), (10002, POLICY_VIOLATION)):
         wanted = string("protocol") + struct.pack(">ii", count, -1)
-        answer = client.call(CREATE_PARTITIONS, 1, array([wanted]) + struct.pack(">ib", 10000, 1))  # only validated
+        answer = client.call(CREATE_PARTITIONS, 1, array([wanted]) + struct.pack(">ib", REQUEST_TIMEOUT_MS, 1))  # only validated
         answer.take(8), answer.string()
         assert answer.number("h") == expected, count
 
@@ -585,7 +592,7 @@ def test_the_active_controller_stays_registered(node):
 def delete_records(client, topic, before):
     """(low watermark, code) of partition 0"""
     answer = client.call(DELETE_RECORDS, 0, array([string(topic) + array([struct.pack(">iq", 0, before)])]) +
-                         struct.pack(">i", 10000))
+                         struct.pack(">i", REQUEST_TIMEOUT_MS))
     answer.take(8), answer.string(), answer.take(8)
     return answer.number("q"), answer.number("h")
 
@@ -605,7 +612,7 @@ def test_what_administration_answers_is_done(node):
     for i in range(3):
         assert client.produce("administered", 0, record_batch([b"%d" % i, b"x" * 500]))[0] == 0
     answer = client.call(CREATE_PARTITIONS, 0, array([string("administered") + struct.pack(">ii", 3, -1)]) +
-                         struct.pack(">ib", 10000, 0))
+                         struct.pack(">ib", REQUEST_TIMEOUT_MS, 0))
     answer.take(8), answer.string()
     assert answer.number("h") == 0
     assert serves(client, "administered", 2)
@@ -690,8 +697,7 @@ def test_a_transaction_needs_its_coordinator(node):
     transactional = record_batch([b"v"], producer=(4711, 0, 0), attributes=0x10)
     assert client.produce("protocol", 0, transactional)[0] == TRANSACTIONAL_ID_REFUSED
     find = lambda: client.call(FIND_COORDINATOR, 1, string("my-transactions") + b"\1")
-    if node.foreign:  # Kafka responds before it has created the topic of the coordinator
-        patient(lambda: struct.unpack(">4xh", find().take(6)))
+    patient(lambda: struct.unpack(">4xh", find().take(6)))
     answer = find()
     answer.take(4)
     assert answer.number("h") == 0

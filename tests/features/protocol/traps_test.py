@@ -193,9 +193,8 @@ def test_an_empty_fetch_waits_and_wakes_on_a_record(node):
         assert waiting.fetch("traps", 0, end, wait_ms=300)[2] == b"" and time.monotonic() - began > 0.25
     body = struct.pack(">iiiibi", -1, 600_000, 1, 1 << 20, 0, 1) + string("traps") + struct.pack(">iiqi", 1, 0, end, 1 << 20)
     waiting.send(1, 4, body)
-    time.sleep(0.1)
+    assert not select.select([waiting.socket], [], [], 0.1)[0], "the fetch did not wait for a record"
     assert sending.produce("traps", 0, record_batch([b"wake up"]))[0] == 0
-    waiting.socket.settimeout(WAIT_SECONDS)
     assert b"wake up" in waiting.receive(1, 4)[1].data
 
 
