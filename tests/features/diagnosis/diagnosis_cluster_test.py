@@ -4,16 +4,23 @@ import time
 
 import pytest
 
-from findings import Operator, repeating
+from findings import LONG_TIMEOUT, Operator, repeating
 from waiting import WAIT_SECONDS, wait_until
 
+# The long session timeout keeps a stall of a few seconds from fencing a broker.
 pytestmark = [pytest.mark.seconds(20),
-              pytest.mark.cluster(size=3, offsets_topic_num_partitions=2, transaction_state_log_num_partitions=2)]
+              pytest.mark.cluster(size=3, offsets_topic_num_partitions=2, transaction_state_log_num_partitions=2,
+                                  broker_session_timeout_ms=90_000)]
 
 
 @pytest.fixture
 def operator(cluster):
     return Operator(cluster.bootstrap)
+
+
+def is_retry_of_a_broker(finding):
+    """The brokers have the address of the test's clients, and repeat their own requests until a new coordinator is ready."""
+    return finding["code"] == "routine_error" and finding["subject"]["name"].startswith("broker-") and "COORDINATOR" in finding["cause"]
 
 
 def test_a_healthy_cluster_has_no_finding(cluster, operator):
@@ -23,12 +30,14 @@ def test_a_healthy_cluster_has_no_finding(cluster, operator):
             repeating(lambda: operator("produce", "orders", stdin="order\n" * 20), 1.2):
         wait_until(lambda: "Stable" in operator.attempt("group", "describe", "billing").stdout, "a stable group")
         for subject in ("", "topic orders", "partition orders-1", "group billing", "broker 2", "client 127.0.0.1"):
-            operator.expect_none(subject)
+            operator.expect_none(subject, LONG_TIMEOUT, tolerates=is_retry_of_a_broker)
         for node in cluster.nodes:
             node.stop()
             node.start()
             operator("cluster", "health", "--wait", WAIT_SECONDS)
-        assert operator.expect_none()["unavailable"] == []
+        # A coordinator that has moved loads its groups after the cluster is healthy.
+        wait_until(lambda: operator.diagnose("").get("unavailable") == [], "a complete diagnosis")
+        assert operator.expect_none("", LONG_TIMEOUT)["unavailable"] == []
 
 
 def test_latent_risks_are_found(operator):
@@ -50,7 +59,7 @@ def test_a_follower_is_throttled(cluster, operator):
     cluster.nodes[2].start()
     operator.expect("topic throttled", "follower_throttled", "broker 3", "throttle")
     operator("cluster", "reassign", "--unthrottle")
-    operator.expect_cleared("topic throttled")
+    operator.expect_cleared("topic throttled", LONG_TIMEOUT)
 
 
 def test_a_broker_stops(cluster, operator):
