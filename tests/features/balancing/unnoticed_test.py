@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Clients do not notice a move or a planned change of leader: no write is rejected or lost, and no deleted key returns."""
+import contextlib
 import time
 
 import pytest
 
 from audited_clients import audited_producer, await_writes
-from resizing import QUICK, await_copies, await_rest, loads, new_node, set_rate
+from resizing import CONTROLLED, await_copies, await_rest, loads, new_node, set_rate
 from steady_clients import LIBRDKAFKA, SteadyConsumer
-from waiting import WAIT_SECONDS, wait_until
+from waiting import WAIT_SECONDS, poll, wait_for_records, wait_until
 from wire import Client
 
 pytestmark = pytest.mark.seconds(60)
@@ -17,7 +18,7 @@ LAGGING = {"replica_fetch_min_bytes": 1_000_000, "replica_fetch_wait_max_ms": 30
 COMPACTED = ("cleanup.policy=compact", "segment.ms=100", "delete.retention.ms=100", "min.cleanable.dirty.ratio=0.01")
 
 
-@pytest.mark.cluster(size=1, min_insync_replicas=2, **QUICK)
+@pytest.mark.cluster(size=1, min_insync_replicas=2, **CONTROLLED)
 def test_no_write_is_rejected_while_one_node_grows_to_three(cluster, cli, library):
     cli("topic", "create", "t", "--partitions", PARTITIONS)
     cli("perf", "produce", "t", "--records", 24_000, "--size", 1000, "--partitioner", "round-robin")
@@ -35,33 +36,63 @@ def test_no_write_is_rejected_while_one_node_grows_to_three(cluster, cli, librar
     assert "NOT_ENOUGH_REPLICAS" not in cluster.nodes[0].log.read_text()
 
 
-@pytest.mark.cluster(size=3, **LAGGING, **QUICK)
+@pytest.mark.cluster(size=3, **LAGGING, **CONTROLLED)
 def test_no_record_with_acks_1_is_lost_when_leaders_move(cluster, cli, library, monkeypatch):
     monkeypatch.setenv("STEADY_PROPERTIES", "acks=1\nenable.idempotence=false")
     cli("topic", "create", "t", "--partitions", PARTITIONS, "--replicas", 3)
     with audited_producer(library, cluster, PARTITIONS):
         new_node(cluster).start()
         await_rest(cli, lambda report: loads(report).get(4))
+        client = Client(cluster.nodes[0].bootstrap)
         for replicas in ("1,2,3", "3,2,1", "2", "4"):
             cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", replicas, "--wait")
             cli("cluster", "elect", "preferred", "--topic", "t")
-            assert Client(cluster.nodes[0].bootstrap).partitions("t")[0][0] == int(replicas[0])
+            wait_until(lambda: client.partitions("t")[0][0] == int(replicas[0]), f"the first of {replicas} as the leader")
 
 
-@pytest.mark.parametrize("mover", ["balancer", "operator"])
-@pytest.mark.cluster(size=3, min_insync_replicas=2, **QUICK)
+def with_each_mover(test):
+    """A replica that the throttle holds back would stay in the ISR for longer than any wait."""
+    cluster = pytest.mark.cluster(size=3, min_insync_replicas=2, replica_lag_time_max_ms=10 * WAIT_SECONDS * 1000, **CONTROLLED)
+    return pytest.mark.parametrize("mover", ["balancer", "operator"])(cluster(test))
+
+
+def fill_for_one_fetch(cli):
+    """One fetch copies a whole partition, and exhausts the rate for 200 s. An operator's throttle also counts what the ISR
+    fetches, so the rate must exceed the producer's 3 kB/s."""
+    cli("topic", "create", "t", *(2 * ["--assign", "1,2"]))
+    cli("perf", "produce", "t", "--records", 2 * 900, "--size", 1000, "--partitioner", "round-robin")
+    set_rate(cli, 4500)
+
+
+def move_to_broker_3(cli, mover):
+    if mover == "balancer":
+        cli("config", "set", "broker", "default", "cairn.balancer.drain=2")
+    else:
+        cli("cluster", "reassign", "--topic", "t", "--brokers", "1,3", "--throttle", 4500)
+
+
+def has_a_synced_copy(cluster):
+    with contextlib.closing(Client(cluster.nodes[0].bootstrap)) as client:
+        return any(3 in isr for _, isr in client.partitions("t").values())
+
+
+@with_each_mover
 def test_a_throttled_replica_that_has_caught_up_delays_no_write(cluster, cli, mover):
-    """One fetch copies a whole partition, and exhausts the rate for more than a minute."""
-    cli("topic", "create", "t", *(PARTITIONS * ["--assign", "1,2"]))
-    cli("perf", "produce", "t", "--records", 700 * PARTITIONS, "--size", 1000, "--partitioner", "round-robin")
-    set_rate(cli, 10_000)
-    with audited_producer(LIBRDKAFKA, cluster, PARTITIONS) as producer:
-        if mover == "balancer":
-            cli("config", "set", "broker", "default", "cairn.balancer.drain=2")
-        else:
-            cli("cluster", "reassign", "--topic", "t", "--brokers", "1,3", "--throttle", "10kb")
-        client = Client(cluster.nodes[0].bootstrap)
-        wait_until(lambda: any(3 in isr for _, isr in client.partitions("t").values()), "the first copy")
+    """While writes arrive, the replica joins the ISR only if its second fetch follows within a second. No write waits either way."""
+    fill_for_one_fetch(cli)
+    with audited_producer(LIBRDKAFKA, cluster, 2) as producer:
+        move_to_broker_3(cli, mover)
+        wait_until(lambda: any(log.stat().st_size > 900_000 for log in cluster.nodes[2].directory.glob("data/t-*/*.log")), "the first copy")
+        poll(lambda: has_a_synced_copy(cluster), 5)
+        await_writes(producer, 10)
+
+
+@with_each_mover
+def test_a_throttled_replica_joins_the_isr_of_an_idle_partition_and_delays_no_later_write(cluster, cli, mover):
+    fill_for_one_fetch(cli)
+    move_to_broker_3(cli, mover)
+    wait_until(lambda: has_a_synced_copy(cluster), "the first copy")
+    with audited_producer(LIBRDKAFKA, cluster, 2) as producer:
         await_writes(producer, 10)
 
 
@@ -76,20 +107,21 @@ def values_of(cli, key):
     return [line for line in cli("consume", "t", "--exit", "-f", "%k %s\\n").splitlines() if line.startswith(key)]
 
 
-@pytest.mark.cluster(size=3, log_cleaner_backoff_ms=100, log_initial_task_delay_ms=100, **QUICK)
+@pytest.mark.cluster(size=3, log_cleaner_backoff_ms=100, log_initial_task_delay_ms=100, **CONTROLLED)
 def test_a_deleted_key_does_not_return_with_a_replica_that_was_away(cluster, cli, library):
     cli("topic", "create", "t", "--assign", "1,2,3", *(word for one in COMPACTED for word in ("-c", one)))
     cli("produce", "t", "--key", "gone", stdin="old\n")
     cluster.nodes[2].stop()
     cli("produce", "t", "--key", "gone", "--null", stdin="\n")
+    wait_for_records(lambda: roll_and_compact(cli) or "gone old" not in values_of(cli, "gone"), "the removal of the old value")
     roll_and_compact(cli)
     assert len(values_of(cli, "gone")) == 1 and "gone old" not in values_of(cli, "gone")
     cluster.nodes[2].start()
     cli("cluster", "health", "--wait", WAIT_SECONDS)
     cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", "3,1,2", "--wait")
     cli("cluster", "elect", "preferred", "--topic", "t")
-    wait_until(lambda: roll_and_compact(cli) or not values_of(cli, "gone"), "the removal of the key")
+    wait_for_records(lambda: roll_and_compact(cli) or not values_of(cli, "gone"), "the removal of the key")
     cli("produce", "t", "--key", "other", stdin="last\n")
     with SteadyConsumer(library, cluster.bootstrap, "t", 1) as consumer:
-        wait_until(lambda: "last" in consumer.values().values(), "the end of the log")
+        wait_for_records(lambda: "last" in consumer.values().values(), "the end of the log")
     assert set(consumer.values().values()) <= {"value", "last"}
