@@ -54,6 +54,27 @@ remote::RemoteSeams with_disk(const remote::RemoteSeams& seams, runtime::Disk& d
 
 std::string_view last_part(std::string_view key) { return key.substr(key.rfind('/') + 1); }
 
+Task<Result<backup::Point>> newest_intact_of(Archive& archive) {
+  const Archive::Points& points = archive.points();
+  for (auto end = points.end(); end != points.begin();) {
+    const std::uint64_t number = (--end)->first;
+    const Result<StoredPoint> last = co_await archive.read_point(number);
+    if (!last && !is_damage(last.error())) co_return std::unexpected(last.error());
+    if (!last) continue;
+    std::vector<std::uint64_t> numbers(number + 1 - last->header.base);
+    std::iota(numbers.begin(), numbers.end(), last->header.base);
+    const std::vector<Result<StoredPoint>> chain = co_await archive.read_points(numbers);
+    backup::Point point;
+    for (const Result<StoredPoint>& stored : chain) {
+      if (!stored && !is_damage(stored.error())) co_return std::unexpected(stored.error());
+      if (!stored || !point.advance(*stored)) break;
+    }
+    if (point.header.number != 0) co_return point;
+    end = points.lower_bound(last->header.base);
+  }
+  co_return backup::Point();
+}
+
 }  // namespace
 
 Result<config::RemoteStorageConfig> parse_location(std::string_view text,
@@ -221,24 +242,16 @@ Task<Result<backup::Point>> Archive::load(std::uint64_t number) {
   co_return point;
 }
 
+/// A point that `prune` has deleted since the listing is not damaged.
 Task<Result<backup::Point>> Archive::load_newest_intact() {
-  for (auto end = points_.end(); end != points_.begin();) {
-    const std::uint64_t number = (--end)->first;
-    const Result<StoredPoint> last = co_await read_point(number);
-    if (!last && !is_damage(last.error())) co_return std::unexpected(last.error());
-    if (!last) continue;
-    std::vector<std::uint64_t> numbers(number + 1 - last->header.base);
-    std::iota(numbers.begin(), numbers.end(), last->header.base);
-    const std::vector<Result<StoredPoint>> chain = co_await read_points(numbers);
-    backup::Point point;
-    for (const Result<StoredPoint>& stored : chain) {
-      if (!stored && !is_damage(stored.error())) co_return std::unexpected(stored.error());
-      if (!stored || !point.advance(*stored)) break;
-    }
-    if (point.header.number != 0) co_return point;
-    end = points_.lower_bound(last->header.base);
+  const auto newest_listed = [this] { return points_.empty() ? 0 : points_.rbegin()->first; };
+  for (;;) {
+    const std::uint64_t newest = newest_listed();
+    CO_TRY(backup::Point point, co_await newest_intact_of(*this));
+    if (point.header.number == newest) co_return point;
+    CO_TRY(const bool have_changed, co_await have_points_changed(points_));
+    if (!have_changed && newest_listed() == newest) co_return point;
   }
-  co_return backup::Point();
 }
 
 Task<Result<std::uint64_t>> Archive::point_at(std::int64_t time) {
@@ -281,14 +294,17 @@ Task<Result<>> Archive::create_point(std::uint64_t number, BytesView point) {
 }
 
 Task<Result<>> Archive::check_is_newest(std::uint64_t number) {
-  const remote::ListedObject object = points_.at(number);
-  const auto later = co_await store_->list_after(history() + "points/", object.key);
+  const std::string key = point_key(number);
+  if (!points_.contains(number)) co_return about(key, {.cause = Cause::not_found});
+  const remote::ObjectRange first_byte{{0, 1}, points_.at(number).size};
+  const auto found = co_await download(key, first_byte, [](BytesView) { return Result<>(); });
+  // The listing comes second, so it has a later point if `prune` has deleted this one.
+  const auto later = co_await store_->list_after(history() + "points/", key);
   if (!later) co_return in_backup_terms(later.error());
   for (const remote::ListedObject& one : *later) {
     if (point_number(one.key)) co_return about(one.key, {.cause = Cause::exists});
   }
-  const remote::ObjectRange first_byte{{0, 1}, object.size};
-  CO_TRY(co_await download(object.key, first_byte, [](BytesView) { return Result<>(); }));
+  CO_TRY(found);
   co_return Result<>();
 }
 

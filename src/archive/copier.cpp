@@ -19,6 +19,13 @@ constexpr Duration longest_stall = 10s;
 /// How often a long copy saves its progress.
 constexpr Duration progress_interval = 30s;
 
+/// Cause::exists: another writer has stored a later point.
+Task<Result<>> check_none_after(Archive& archive, std::uint64_t number) {
+  CO_TRY(co_await archive.list_points());
+  if (archive.points().upper_bound(number) == archive.points().end()) co_return Result<>();
+  co_return std::unexpected(Error{.cause = Cause::exists});
+}
+
 }  // namespace
 
 Task<> Copier::stop() {
@@ -166,9 +173,15 @@ Task<Result<>> Copier::store_point(backup::PointHeader header) {
   // A point that follows a deleted one, or fills a gap that `prune` left, could not be restored.
   if (last != 0 && !recorder_.last_point().header.cluster_id.empty()) {
     CO_TRY(co_await archive_.check_is_newest(last));
+  } else {
+    CO_TRY(co_await check_none_after(archive_, last));
   }
   const Bytes point = recorder_.encode_next(std::move(header));
   CO_TRY(co_await archive_.create_point(last + 1, point));
+  // A gap can also open after that check. A continuous writer finds out before its next point.
+  if (options_.runs_once) {
+    CO_TRY(co_await check_none_after(archive_, last + 1));
+  }
   recorder_.note_stored(point);
   active_before_ = std::exchange(active_, {});
   if (options_.on_point) options_.on_point(recorder_.last_point());

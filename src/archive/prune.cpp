@@ -18,18 +18,21 @@ class Pruner {
 
   /// Points go first, so that no point is left without its packs.
   Task<Result<Pruned>> run() {
+    // The plan cannot judge a pack that is written after it.
+    CO_TRY(const std::vector<ListedPack> packs, co_await archive_.list_packs());
     CO_TRY(const backup::Pruning pruning, co_await plan_for_current_points());
     CO_TRY(co_await remove_points(pruning));
-    CO_TRY(const std::vector<ListedPack> packs, co_await archive_.list_packs());
     std::vector<ListedPack> doomed, examined;
     for (const ListedPack& pack : packs) {
       if (pruning.is_orphan(pack.name)) {
         doomed.push_back(pack);
       } else if (pruning.may_shrink(pack.name)) {
-        // The newest generation of a pack replaces the others.
+        // The newest generation of a pack replaces the others, if it is intact.
         if (!examined.empty() && examined.back().name.number == pack.name.number) {
-          doomed.push_back(examined.back());
+          CO_TRY(const bool replaces, co_await is_intact(pack));
+          if (replaces) doomed.push_back(examined.back());
           examined.pop_back();
+          if (!replaces) continue;
         }
         examined.push_back(pack);
       }
@@ -57,12 +60,27 @@ class Pruner {
     if (!runtime::is_not_found(error)) result_.problems.emplace_back(error.message());
   }
 
+  Task<Result<bool>> is_intact(ListedPack pack) {
+    const auto extents = co_await archive_.read_contents(pack);
+    Result<Bytes> bytes;
+    if (!extents) bytes = std::unexpected(extents.error());
+    if (extents && !extents->empty()) bytes = co_await archive_.read_extents(pack, *extents);
+    if (bytes) co_return true;
+    if (!is_damage(bytes.error())) co_return std::unexpected(bytes.error());
+    if (!runtime::is_not_found(bytes.error())) {
+      result_.problems.push_back(fmt::format(
+          "{}; delete it, and its earlier generation takes its place", bytes.error().message()));
+    }
+    co_return false;
+  }
+
   /// Another `prune` may delete the points that a plan reads.
   Task<Result<backup::Pruning>> plan_for_current_points() {
-    for (;;) {
+    constexpr int most_plans = 3;
+    for (int attempt = 1;; ++attempt) {
       Archive::Points listed = archive_.points();
       Result<backup::Pruning> pruning = co_await plan();
-      if (pruning) co_return pruning;
+      if (pruning || attempt == most_plans) co_return pruning;
       CO_TRY(const bool have_changed, co_await archive_.have_points_changed(std::move(listed)));
       if (!have_changed) co_return pruning;
     }
@@ -79,6 +97,16 @@ class Pruner {
            co_await archive_.read_point(backup::oldest_to_keep(times, options_.window)));
     CO_TRY(chains.front().base, co_await archive_.load(oldest.header.base));
     result_.oldest = {oldest.header.base, chains.front().base.header.time};
+    // A writer that had stalled can put a single point into the gap that an earlier run has left.
+    // Its state says nothing about the later points, so the oldest base never decides alone.
+    const auto next = times.upper_bound(oldest.header.number);
+    if (oldest.header.is_base() && next != times.end()) {
+      CO_TRY(const auto second, co_await archive_.read_point(next->first));
+      if (second.header.base > oldest.header.base) {
+        CO_TRY(chains.emplace_back().base, co_await archive_.load(second.header.base));
+      }
+    }
+    chains.push_back({newest});
     const std::array fallbacks{newest.header.last_whole.point, newest.header.last_exact.point};
     for (const std::uint64_t number : fallbacks) {
       if (number == 0 || number >= oldest.header.base) continue;

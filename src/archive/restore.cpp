@@ -116,7 +116,14 @@ class Restore {
   Task<Result<>> choose_by_time() {
     std::uint64_t newest = archive_.points().rbegin()->first;
     if (const std::optional<std::int64_t> time = request().at) {
+      const std::uint64_t last = newest;
       CO_TRY(newest, co_await archive_.point_at(*time));
+      const Result<backup::StoredPoint> next = co_await archive_.read_point(newest + 1);
+      if (!next && !is_damage(next.error())) co_return std::unexpected(next.error());
+      if (!next && newest != last) {
+        plan().notes.push_back(fmt::format(
+            "point {} may be closer to that time, but it is pruned or damaged", newest + 1));
+      }
     }
     CO_TRY(const backup::StoredPoint limit, co_await read_kept(newest));
     // Only the newest point knows of every deletion.
@@ -307,8 +314,19 @@ class Restore {
 
 Task<Result<>> restore(Archive& archive, Clients& target, RestoreOptions options,
                        Restoration& restoration) {
-  Restore one(archive, target, std::move(options), restoration);
-  co_return co_await one.run();
+  constexpr int most_choices = 3;
+  for (int choice = 1;; ++choice) {
+    Restore one(archive, target, options, restoration);
+    const Result<> restored = co_await one.run();
+    if (restored || !is_damage(restored.error())) co_return restored;
+    // A concurrent `prune` may have deleted the chosen point, or one that the choice has read.
+    const std::uint64_t point = restoration.point.header.number;
+    CO_TRY(const bool have_changed, co_await archive.have_points_changed(archive.points()));
+    if (!have_changed || archive.points().contains(point)) co_return restored;
+    if (point != 0 || choice == most_choices)
+      co_return invalid("the point was pruned meanwhile; pause `cairn backup prune`, and repeat");
+    restoration = {};
+  }
 }
 
 }  // namespace cairn::archive

@@ -185,11 +185,15 @@ class Verifier {
 }  // namespace
 
 Task<Result<Verification>> verify(Archive& archive, VerifyDepth depth, OnProgress on_progress) {
-  for (;;) {
+  constexpr int most_passes = 3;
+  for (int pass = 0; pass < most_passes; ++pass) {
     Verifier verifier(archive, depth, on_progress);
     CO_TRY(std::optional<Verification> found, co_await verifier.run());
     if (found) co_return *std::move(found);
   }
+  co_return invalid(
+      "`cairn backup prune` keeps deleting the points before they are verified; give it a longer "
+      "--keep, or pause it");
 }
 
 }  // namespace cairn::archive

@@ -121,6 +121,7 @@ class Writer {
   Task<Result<std::set<TopicPartition>>> find_incomplete() {
     if (!options_.runs_once || archive_.points().empty()) co_return std::set<TopicPartition>();
     CO_TRY(Verification found, co_await verify(archive_, VerifyDepth::newest_points));
+    CO_TRY(co_await archive_.list_points());  // a continuous writer has added some meanwhile
     if (!found.incomplete.empty()) {
       report(
           {fmt::format("objects are missing or corrupt, so the backup copies {} anew; `cairn "

@@ -24,9 +24,11 @@ struct ListedHistory {
 runtime::Task<Result<ListedHistory>> read_history(archive::Archive& archive, bool with_points) {
   constexpr std::size_t points_at_once = 256;
   const archive::Archive::Points& points = archive.points();
-  ListedHistory history{.points = std::ssize(points)};
+  ListedHistory history;
   CO_TRY(history.newest, co_await archive.load_newest_intact());
-  history.is_newest_damaged = history.newest.header.number != points.rbegin()->first;
+  history.points = std::ssize(points);
+  history.is_newest_damaged =
+      points.empty() || history.newest.header.number != points.rbegin()->first;
   std::erase_if(history.newest.state.deleted_topics,
                 [&](const auto& row) { return !points.contains(row.second.point); });
   CO_TRY(const auto packs, co_await archive.list_packs());
@@ -56,7 +58,7 @@ runtime::Task<Result<ListedHistory>> read_current_history(archive::Archive& arch
                                                           bool with_points) {
   for (;;) {
     CO_TRY(ListedHistory history, co_await read_history(archive, with_points));
-    if (!history.lacks_points && !history.is_newest_damaged) co_return history;
+    if (!history.lacks_points) co_return history;
     CO_TRY(const bool have_changed, co_await archive.have_points_changed(archive.points()));
     if (!have_changed) co_return history;
   }

@@ -6,8 +6,8 @@ import re
 import threading
 
 import pytest
-from backups import Backup, values
-from s3_mock import KEY_ID, SECRET, S3Mock
+from backups import Backup, refusal, values
+from s3_mock import KEY_ID, SECRET, S3Mock, error
 
 from clusters import temporary_cluster
 from command_line import Cli
@@ -23,17 +23,28 @@ class ChangingStore(S3Mock):
     def __init__(self):
         super().__init__()
         self.page_size, self.turn = 1000, threading.Lock()
-        self.later, self.requests_left = None, 0
+        self.begin({})
+
+    def begin(self, *states, when=lambda method, query: True):
+        """The objects have the first state. Each request for which `when` is true brings the changes to the next one."""
+        self.objects, self.states, self.when = dict(states[0]), list(states), when
+        self.keys_before_change = set()
+
+    @property
+    def has_changed(self):
+        return len(self.states) == 1
 
     def serve(self, method, key, query, span, body):
         with self.turn:
-            self.requests_left -= 1
-            if self.requests_left >= 0 or not self.later:
-                return super().serve(method, key, query, span, body)
-            after, self.later = dict(self.later), None
-            self.objects = {name: after[name] for name in self.objects if name in after} if "list-type" in query else after
-            response = super().serve(method, key, query, span, body)
-            self.objects = after
+            added = {}
+            if not self.has_changed and self.when(method, query):
+                before, after, self.keys_before_change = self.states.pop(0), self.states[0], set(self.objects)
+                self.objects = {name: content for name, content in self.objects.items() if name in after or name not in before}
+                added = {name: content for name, content in after.items() if name not in before}
+            self.objects |= {} if "list-type" in query else added
+            is_taken = method == "PUT" and key in self.objects
+            response = error(412, "PreconditionFailed") if is_taken else super().serve(method, key, query, span, body)
+            self.objects |= added if "list-type" in query else {}
             return response
 
     def list_objects(self, query):
@@ -43,15 +54,16 @@ class ChangingStore(S3Mock):
     def sweep(self, before, after):
         """Yields once for each request at which the change can happen, and once more for a command that ends before it."""
         for delay in itertools.count():
-            self.objects, self.later, self.requests_left = dict(before), after, delay
+            requests = itertools.count()
+            self.begin(before, after, when=lambda *_: next(requests) == delay)
             yield
-            if self.later:
+            if not self.has_changed:
                 assert delay > 3, "the command made almost no request"
                 return
 
 
 class History:
-    """The objects of a backup in three states."""
+    """The objects of a backup in several states."""
 
     def __init__(self, cli, store):
         self.cli, self.store, self.backup = cli, store, Backup(cli, store.url)
@@ -67,6 +79,11 @@ class History:
         self.pruned = self.prune()
         self.write_until(lambda plan: plan["deleted_points"] > 0)
         self.renewed = self.prune()  # has none of the earlier points
+        cli("topic", "trim", "t", "--before", "end", "--yes")
+        cli("produce", "t", stdin="late\n")
+        store.begin({})
+        self.backup.once()
+        self.stray = dict(store.objects)  # of a writer that saw no point, and then stalled
 
     def write_until(self, accepts):
         """A chain of points ends when its changes are large."""
@@ -106,7 +123,7 @@ def test_verify_finds_no_damage(history, later):
 def test_prune_finds_no_damage_and_leaves_none(history, later):
     for _ in history.store.sweep(history.whole, later):
         history.cli("backup", "prune", history.store.url, *PRUNE)
-        expected = history.pruned if history.store.later else later
+        expected = later if history.store.has_changed else history.pruned
         assert expected.items() <= history.store.objects.items()
 
 
@@ -129,3 +146,59 @@ def test_a_lost_pack_is_still_reported(history, command):
     for _ in history.store.sweep(*damaged):
         done = history.cli.attempt("backup", command[0], history.store.url, *command[1:])
         assert done.returncode == 1 and f"{number}-* is missing" in done.stdout + done.stderr, done
+
+
+@pytest.mark.staged
+def test_a_single_run_reports_only_a_point_that_was_the_newest(history):
+    for before in (history.whole, {}):
+        for _ in history.store.sweep(before, history.renewed):
+            name = f"/points/{history.backup.once()['point']:012}"
+            newest = max(key for key in history.store.objects if "/points/" in key)
+            assert any(key.endswith(name) for key in (newest, *history.store.keys_before_change))
+
+
+@pytest.mark.staged
+def test_a_restore_whose_point_is_pruned_reports_no_damage(history, target):
+    for _ in history.store.sweep(history.whole, history.renewed):
+        done = target.attempt("restore", history.store.url, "--dry-run")
+        assert done.returncode == 0 or "was pruned" in done.stderr, done
+
+
+def test_a_restore_by_time_names_a_closer_point_that_is_missing(history, target):
+    history.store.begin(history.whole)
+    points = history.backup.listed("--points")["points"]
+    del history.store.objects[sorted(key for key in history.whole if "/points/" in key)[1]]
+    done = target.attempt("restore", history.store.url, "--dry-run", "--at", points[1]["time"])
+    assert done.returncode == 0 and "point 2 may be closer" in done.stdout + done.stderr, done
+
+
+def test_a_stray_point_does_not_decide_what_later_points_need(history):
+    history.store.begin(history.stray | history.renewed)
+    history.cli("backup", "prune", history.store.url, "--erase")
+    assert history.renewed.items() <= history.store.objects.items()
+
+
+def test_a_corrupt_generation_does_not_replace_an_intact_one(history):
+    newer = min(packs_of(history.pruned) - packs_of(history.whole))
+    older, = (key for key in history.whole if key.startswith(newer.rsplit("-", 2)[0]))
+    corrupt = history.pruned[newer][:-1] + bytes([history.pruned[newer][-1] ^ 1])
+    history.store.begin(history.pruned | {older: history.whole[older], newer: corrupt})
+    assert "delete it" in history.cli("backup", "prune", history.store.url, *PRUNE, code=1)
+    del history.store.objects[newer]
+    history.cli("backup", "verify", history.store.url, "--read")
+
+
+def test_a_pack_that_is_written_after_the_plan_is_kept(history):
+    """A writer that continues before a damaged point uses the numbers of packs again."""
+    packs = {key: history.stray[key] for key in packs_of(history.stray)}
+    history.store.begin(history.whole, history.whole | packs, when=lambda method, _: method == "DELETE")
+    history.cli("backup", "prune", history.store.url, *PRUNE)
+    assert packs and packs.items() <= history.store.objects.items()
+
+
+def test_verify_ends_although_its_points_are_pruned_again_and_again(history):
+    """Each pass lists the packs twice, and the points change during the first of these listings."""
+    listings = itertools.count()
+    history.store.begin(*[history.renewed, history.pruned] * 10,
+                        when=lambda _, query: query.get("prefix", "").endswith("packs/") and next(listings) % 2 == 0)
+    assert "a longer --keep" in refusal(history.cli, "backup", "verify", history.store.url)
