@@ -65,8 +65,8 @@ Task<> stops(Seams& s) {
   TwoHosts both(s);
   Client client = co_await both.server.connect();
   co_await client.send({"over 1", "go 1", "slow 2"});
-  co_await s.shard.clock().sleep_for(20ms);
-  co_await both.server.acceptor->stop(1s);
+  while (both.server.script.started.size() < 2) co_await s.shard.clock().sleep_for(1ms);
+  co_await both.server.acceptor->stop(200s);
   EXPECT_EQ(both.server.acceptor->connections(), 0u);
   EXPECT_EQ(co_await client.receive(), "over 1");
   EXPECT_EQ(co_await client.receive(), "go 1");

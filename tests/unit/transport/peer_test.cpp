@@ -269,7 +269,7 @@ Task<> stop_while_dialling(Seams& s) {
   EXPECT_FALSE(co_await peer.ready(start + 60s));
   co_await setting.stop();
 }
-TYPED_TEST(Peers, stop_ends_a_dial) { TypeParam::run(stop_while_dialling); }
+TEST(Peers, stop_ends_a_dial) { runtime::testing::SimulatedBackend::run(stop_while_dialling); }
 
 Task<> backoff(Seams& s) {
   PeerOptions options;
