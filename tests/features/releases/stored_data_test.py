@@ -163,20 +163,19 @@ def test_the_stored_directory_opens_whole(node, cli, monkeypatch, commit, stop):
 @pytest.mark.parametrize("commit", TIERED)
 def test_the_balancer_continues_the_stored_drain(cluster, cli, commit):
     def moves_of(report):
-        """Omits partition 1, which the first fetch can complete despite the throttle."""
-        return sorted((move["topic"], move["partition"], move["from"], move["to"], move["reason"])
-                      for move in report["in_progress"] if move["partition"] != 1)
+        return sorted((move["topic"], move["partition"], move["from"], move["to"], move["reason"]) for move in report["in_progress"])
     unpack(archive_of(commit, "balancing"), cluster.directory)
     expected = json.loads((cluster.directory / "expected.json").read_text())
     if commit in BACKED_UP:
         metadata = b"".join(batches_of(cluster.directory / "1/data/__cluster_metadata-0").values())
         assert all(name in metadata for name in (b"cairn.handover", b"cairn.early.fetch", b"cairn.balancer.file.settle.ms"))
     form_pair(cluster)
-    cluster.start()
+    cluster.nodes[0].start()  # alone, because a first fetch can complete a move despite the throttle
     report = await_report(cli, lambda report: report["mode"] != "unavailable", "the balancer")
     assert report["mode"] == expected["report"]["mode"] == "on"
     assert report["drains"] == expected["report"]["drains"]
     assert moves_of(report) == moves_of(expected["report"]) != []
+    cluster.nodes[1].start()
     set_rate(cli, 100_000_000)
     await_rest(cli, lambda report: loads(report) == {1: MOVED_PARTITIONS, 2: 0})
     cluster.nodes[1].stop()
