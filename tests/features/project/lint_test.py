@@ -39,6 +39,7 @@ def test_a_file_is_selected_until_its_content_has_passed(clone):
     assert lint_with(clone, "true") and ADDED not in selected(clone)
     assert ADDED in selected(clone, "--all")
     add_source(clone, "int changed;\n")
+    clone.git("config", "diff.noprefix", "true")
     assert ADDED in selected(clone)
 
 

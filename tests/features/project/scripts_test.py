@@ -145,7 +145,7 @@ def test_a_filter_that_matches_no_unit_test_fails(folder):
 def test_every_exclusion_applies(folder):
     (folder / "CTestTestfile.cmake").write_text("add_test(kept true)\n" + "".join(
         f"add_test({name} false)\nset_tests_properties({name} PROPERTIES LABELS {name})\n" for name in "wxyz"))
-    code, output = call(ROOT / "scripts/run-tests", folder, "-LE", "w", "--label-exclude", "x", "-E", "y", "-E", "z")
+    code, output = call(ROOT / "scripts/run-tests", folder, "-LE", "w", "--label-exclude", "x", "-E", "y", "--exclude-regex=z")
     assert code == 0 and "1 of 1 tests" in output, output
 
 
@@ -173,6 +173,8 @@ def test_stress_repeats_tests_until_one_fails(folder):
     assert stress() == (1, 3)
     assert stress("--times", "2") == (0, 5)
     assert stress("--times", "0") == (2, 5)
+    (folder / "third_test.py").write_text("import pytest\ndef test_skipped(): pytest.skip()\n")
+    assert stress() == (1, 5)
 
 
 def test_only_listed_skips_are_permitted(folder):
