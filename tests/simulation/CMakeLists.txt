@@ -41,9 +41,11 @@ function(cairn_short_simulation name)
   cairn_simulation(${name} $<TARGET_FILE:cairn_simulate> ${ARGN})
 endfunction()
 
-# The first seed runs twice, to check determinism.
+# scripts/test runs the first seed. CI runs all of them, and the first twice, to check determinism.
 function(cairn_simulate_kind kind seeds)
+  cairn_short_simulation(${kind}_first --kind ${kind} --seeds 1 --seconds 15 --twice 0)
   cairn_short_simulation(${kind} --kind ${kind} --seeds ${seeds} --seconds 15 --twice ${seeds} ${ARGN})
+  set_tests_properties(simulation_${kind} PROPERTIES LABELS "simulation;ci" COST 20)
 endfunction()
 
 # Guards whose absence is found within a few seeds; the whole table: scripts/simulate --mutants all.

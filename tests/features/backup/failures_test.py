@@ -307,6 +307,7 @@ def test_an_offline_partition_is_named_and_an_unclean_election_begins_a_new_copy
     assert (values(target, "t"), values(target, "earlier")) == (["a", "b"], ["a", "lost"])
 
 
+@pytest.mark.staged
 def test_busy_transactions_are_whole_at_each_exact_point(cli, backup, target, folder):
     cli("topic", "create", "t", "--partitions", 3)
     command = [CAIRN, "-b", cli.bootstrap, "perf", "produce", "t", "--records", str(10**9), "--size", "10", "--linger", "0",

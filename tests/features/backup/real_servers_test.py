@@ -21,7 +21,7 @@ from needs import need_jars
 from protection import write_properties
 from waiting import WAIT_SECONDS, wait_for_records
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(90)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(90)]
 
 
 @contextlib.contextmanager

@@ -25,6 +25,7 @@ pytestmark = [pytest.mark.seconds(20),
 COMPACTED = ("--config", "cleanup.policy=compact", "--config", "segment.ms=50", "--config", "min.cleanable.dirty.ratio=0.01")
 
 
+@pytest.mark.promise
 def test_a_new_cluster_gets_the_same_records_offsets_and_groups(cli, backup, target):
     cli("topic", "create", "orders", "--partitions", 3, "--config", "retention.ms=-1")
     cli("topic", "create", "stamped", "--config", "message.timestamp.type=LogAppendTime", "--config", "compression.type=zstd")
@@ -51,6 +52,7 @@ def test_a_new_cluster_gets_the_same_records_offsets_and_groups(cli, backup, tar
     assert "never overwrites a topic" in refusal(target, "restore", backup.url)
 
 
+@pytest.mark.promise
 def test_aborted_and_open_transactions_are_absent_and_their_offsets_too(node, cli, backup, target):
     cli("topic", "create", "t")
     cli("group", "reset", "app", "--topic", "t", "--to", 0)

@@ -12,7 +12,7 @@ from resizing import await_report, await_rest, fill, loads, new_node
 from waiting import WAIT_SECONDS, wait_until
 from wire import Client
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(90)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(90)]
 
 
 class WithOneController(MixedCluster):

@@ -33,6 +33,7 @@ def leads_preferred(cluster, topic):
     return found and all(one.leader == one.replicas[0] for one in found)
 
 
+@pytest.mark.promise
 @pytest.mark.tsan
 def test_a_new_broker_receives_its_share_of_single_partition_topics(cluster, cli):
     topics = [f"topic-{i}" for i in range(40)]
@@ -61,6 +62,7 @@ def test_a_rolling_restart_returns_the_leaders_and_moves_no_data(cluster, cli):
     assert placement(cluster, "t") == before
 
 
+@pytest.mark.promise
 @pytest.mark.tsan
 def test_the_replicas_of_a_lost_broker_are_rebuilt(cluster, cli):
     (lost := new_node(cluster)).start()

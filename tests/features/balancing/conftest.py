@@ -6,7 +6,7 @@ from needs import need_jars
 from steady_clients import JAVA, LIBRDKAFKA
 
 
-@pytest.fixture(params=[LIBRDKAFKA, pytest.param(JAVA, marks=pytest.mark.with_clients)])
+@pytest.fixture(params=[LIBRDKAFKA, pytest.param(JAVA, marks=[pytest.mark.with_clients, pytest.mark.staged])])
 def library(request):
     if request.param == JAVA:
         need_jars()

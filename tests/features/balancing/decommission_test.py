@@ -95,6 +95,7 @@ def test_the_cordon_holds_and_the_command_resumes_and_cancels(cluster, cli, four
     assert "unregistered broker 4" in cli(*DECOMMISSION, 4)
 
 
+@pytest.mark.staged
 def test_a_drain_ends_although_producers_exceed_its_rate(cli, fourth):
     fill(cli, "t", 4, 1)
     set_rate(cli, 500_000)

@@ -51,6 +51,7 @@ def shrink(cluster, cli):
     assert voters(cli) == sorted(loads(cli.json("cluster", "balance"))) == [1, 2, 3]
 
 
+@pytest.mark.staged
 @pytest.mark.seconds(60)
 @pytest.mark.cluster(size=3, **CONTROLLED)
 def test_a_cluster_grows_and_shrinks_under_transactional_load(cluster, cli):

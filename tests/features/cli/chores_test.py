@@ -19,7 +19,7 @@ pytestmark = [pytest.mark.cluster(**SETTINGS), pytest.mark.kafka(**SETTINGS), py
 AN_HOUR_MS = 3_600_000
 
 
-@pytest.fixture(params=["cluster", pytest.param("kafka", marks=pytest.mark.with_clients)], ids=["cairn", "kafka"])
+@pytest.fixture(params=["cluster", pytest.param("kafka", marks=[pytest.mark.with_clients, pytest.mark.staged])], ids=["cairn", "kafka"])
 def cairn(request):
     return Cli(request.getfixturevalue(request.param).bootstrap)
 

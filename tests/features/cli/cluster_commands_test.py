@@ -12,7 +12,7 @@ from kafka_process import tool
 from waiting import WAIT_SECONDS, wait_until
 
 # Leaders stay where they are, and a lost node is noticed soon.
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60),
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(60),
               pytest.mark.kafka(size=3, shared=True, broker_session_timeout_ms=6000, auto_leader_rebalance_enable="false",
                                 min_insync_replicas=1)]
 

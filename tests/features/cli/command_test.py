@@ -84,6 +84,7 @@ def test_help_of_every_command_has_an_example():
     assert "Start with:" in run(CAIRN, "--help") and run(CAIRN, "--version").strip()
 
 
+@pytest.mark.staged
 def test_it_starts_at_once():
     wait_until(lambda: timed(lambda: run(CAIRN, "--version")) < 0.5, "a start within half a second")
 
@@ -353,6 +354,7 @@ def test_what_cannot_be_written_is_a_failure(cairn):
     assert out.read_text() == "before\na\nb\n"
 
 
+@pytest.mark.staged
 def test_a_reader_may_be_slow_or_go(cairn):
     """A member whose output nobody reads for longer than its session keeps it; one that lost its reader leaves."""
     cairn("topic", "create", "piped")

@@ -105,6 +105,7 @@ def recording():
         yield Recording(node, run_cairn_as, PARTS, is_kafka=False, extra=KNOWN, order=True)
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize("part", PARTS)
 def test_cairn_prints_the_same_as_kafkas_tools(transcript, recording, part):
     recording.assert_matches(transcript, part)

@@ -14,7 +14,7 @@ from tool_steps import assert_same_output, normalise
 from transcripts import kafka_transcript
 from waiting import WAIT_SECONDS, wait_until
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(30)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(30)]
 
 PLACES = "1:2:3,2:3:1,3:1:2"
 LINES = "".join(f"k{i % 7}:line {i}\n" for i in range(500))

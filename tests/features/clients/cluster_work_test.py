@@ -18,7 +18,7 @@ from python_clients import need_python_clients, run_python_clients
 from tool_steps import NUMBER
 from waiting import WAIT_SECONDS, TimedOut, eventually, wait_until
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(45)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(45)]
 
 LINES = "".join(f"k{i % 7}:line {i}\n" for i in range(500))
 

@@ -17,7 +17,7 @@ SOURCE = CACHE / "franz-go/pkg/kgo"
 ONE_SHARD, THREE_NODES = pytest.mark.cluster(cairn_data_shards=1), pytest.mark.cluster(size=3)
 ON_BOTH = pytest.mark.parametrize("replicas", [pytest.param(1, marks=ONE_SHARD), pytest.param(3, marks=THREE_NODES)])
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(90),
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(90),
               pytest.mark.cluster(shared=True, auto_create_topics_enable="false", group_min_session_timeout_ms=1000,
                                   transaction_abort_timed_out_transaction_cleanup_interval_ms=1000)]
 

@@ -37,7 +37,8 @@ def node(request, shared_kafka):
         print(shared_kafka.log_tail())
 
 
-@pytest.fixture(params=["cluster", pytest.param("shared_kafka", marks=pytest.mark.with_clients)], ids=["cairn", "kafka"])
+@pytest.fixture(params=["cluster", pytest.param("shared_kafka", marks=[pytest.mark.with_clients, pytest.mark.staged])],
+                ids=["cairn", "kafka"])
 def broker(request):
     return request.getfixturevalue(request.param)
 
@@ -80,12 +81,14 @@ def same_lines(got, expected, what):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_topics_are_made_and_described(node, events):
     assert cairn_json(node, "cluster", "info")
     assert '"retention.ms": "3600000"' in json.dumps(cairn_json(node, "topic", "describe", "events"))
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_a_file_goes_in_and_comes_out_through_a_group(node, events):
     got = consumed(node, "events", "--group", "readers")
     same_lines(got, LINES, "the file")
@@ -97,6 +100,7 @@ def test_a_file_goes_in_and_comes_out_through_a_group(node, events):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_every_codec_goes_both_ways(node, file):
     for codec in ("gzip", "snappy", "lz4", "zstd"):
         cairn(node, "topic", "create", f"codec-{codec}", "-p", 2)
@@ -105,6 +109,7 @@ def test_every_codec_goes_both_ways(node, file):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_every_partitioner_and_acks_write_all(node, file):
     cairn(node, "topic", "create", "in-turn", "-p", PARTITIONS)
     # Kafka names a new partition's leader before its log exists, and drops what arrives with acks=0 until then.
@@ -122,6 +127,7 @@ def test_every_partitioner_and_acks_write_all(node, file):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_a_pattern_takes_in_the_topics_that_match(node, file):
     for topic in ("match-a", "match-b", "match-c"):
         cairn(node, "topic", "create", topic, "-p", 2)
@@ -174,6 +180,7 @@ def shared_by(node, group, count):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_commits_before_it_prints_when_told_to(node, events):
     """Nobody reads what it prints, so that it is stuck in the middle when it is killed."""
     member = ("events", "--group", "before", "--instance-id", "me", "--commit", "before")
@@ -189,6 +196,7 @@ def test_commits_before_it_prints_when_told_to(node, events):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 @pytest.mark.parametrize("assignor", ["range", "roundrobin", "cooperative-sticky"])
 def test_members_share_and_hand_over(node, folder, events, assignor):
     group = f"shared-{assignor}"
@@ -206,6 +214,7 @@ def test_members_share_and_hand_over(node, folder, events, assignor):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_kafkas_consumer_reads_what_our_producer_wrote(node, tool, events):
     out = tool("console-consumer", "--bootstrap-server", node.bootstrap, "--topic", "events", "--from-beginning",
                "--max-messages", RECORDS, "--timeout-ms", WAIT_SECONDS * 1000, "--formatter-property", "print.key=true",
@@ -214,6 +223,7 @@ def test_kafkas_consumer_reads_what_our_producer_wrote(node, tool, events):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_ours_and_kafkas_consumer_share_a_group(node, folder, events):
     """The assignment travels between two implementations; which of them leads does not matter."""
     for first in ("ours", "theirs"):
@@ -235,6 +245,7 @@ def test_ours_and_kafkas_consumer_share_a_group(node, folder, events):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_keys_land_where_kafkas_producer_puts_them(node, tool):
     some = "".join(line + "\n" for line in LINES[:2000])
     places = {}
@@ -250,6 +261,7 @@ def test_keys_land_where_kafkas_producer_puts_them(node, tool):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_a_group_of_the_newer_protocol_is_described(node, tool):
     cairn(node, "produce", "newer", stdin="one\ntwo\n")
     tool("console-consumer", "--bootstrap-server", node.bootstrap, "--topic", "newer", "--group", "newer", "--from-beginning",
@@ -259,6 +271,7 @@ def test_a_group_of_the_newer_protocol_is_described(node, tool):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_groups_and_topics_are_administered(node, events):
     """Kafka's controller acknowledges a change before the broker has applied it, so the reads are repeated."""
     def expect_new_retention():
@@ -300,6 +313,7 @@ def run_processors(node, folder, life, come_so_far, last_signal):
         return [process.wait(WAIT_SECONDS) for process in processes]
 
 
+@pytest.mark.staged
 def test_a_killed_processor_keeps_its_guarantee(broker, folder):
     cairn(broker, "topic", "create", "numbers", "-p", PARTITIONS)
     produce_numbers(broker, "numbers")

@@ -6,7 +6,7 @@ from kafka_process import BEFORE, tool
 from needs import need_jars
 from waiting import WAIT_SECONDS
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(15)]
+pytestmark = [pytest.mark.staged, pytest.mark.with_clients, pytest.mark.seconds(15)]
 
 LINES = "".join(f"k{i % 7}:line {i}\n" for i in range(300))
 KEYS = ("parse.key=true", "key.separator=:")

@@ -24,7 +24,7 @@ from share_streams_wire import NewerGroup
 from transaction_wire import coordinator_of
 from waiting import WAIT_SECONDS, eventually, wait_until
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(60)]
 
 MARKUP = "<img src=x onerror=alert(1)><b>&amp;"
 HOSTILE_GROUP = f"group/?#%{MARKUP}"

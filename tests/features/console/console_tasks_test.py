@@ -16,7 +16,7 @@ from schema_registry import schema_registry
 from waiting import WAIT_SECONDS, wait_for_records
 from wire import Client
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(50)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(50)]
 
 ORDER = {"type": "record", "name": "Order", "fields": [{"name": "id", "type": "long"}, {"name": "currency", "type": "string"}]}
 

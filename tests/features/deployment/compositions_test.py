@@ -15,7 +15,7 @@ from console_client import Console
 from container_image import built_image
 from waiting import eventually, wait_until
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(200)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(200)]
 
 
 @pytest.fixture(scope="module")

@@ -13,7 +13,7 @@ from container_image import NO_LEAKS
 from needs import skip
 from waiting import WAIT_SECONDS, TimedOut
 
-pytestmark = pytest.mark.seconds(30)
+pytestmark = [pytest.mark.staged, pytest.mark.seconds(30)]
 
 # $0 is an empty directory, $1 the user, $2 the programs' folder, $3 the sources; then volumes (PATH with the engine's
 # default owner, or PATH:USER), --, and a command.

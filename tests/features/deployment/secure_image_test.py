@@ -26,7 +26,7 @@ BROKERS = ("broker-1", "broker-2", "broker-3")
 BITNAMI_BROKERS = ("kafka-0", "kafka-1", "kafka-2")
 SCRAM = "SCRAM-SHA-512"
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(200)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(200)]
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -7,7 +7,7 @@ from container_image import built_image, need_engine
 from harnesses import FETCHED, run_cases
 from needs import lacks_client, need_clients, skip
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(60)]
 
 
 def test_each_kafka_module_starts_the_image():

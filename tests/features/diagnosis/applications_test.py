@@ -23,7 +23,7 @@ from protection import add_authorizer
 from transaction_wire import coordinator_of
 from waiting import WAIT_SECONDS, eventually, wait_for_records, wait_until
 
-pytestmark = pytest.mark.seconds(70)
+pytestmark = [pytest.mark.staged, pytest.mark.seconds(70)]
 
 STALL = ("--stalled-after", 4)
 A_DAY_MS = 24 * AN_HOUR_MS

@@ -6,7 +6,7 @@ import pytest
 from findings import LONG_TIMEOUT, SOON, Member, Operator
 from left_open import Producer
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(25),
+pytestmark = [pytest.mark.staged, pytest.mark.with_clients, pytest.mark.seconds(25),
               pytest.mark.kafka(shared=True, offsets_topic_num_partitions=1, transaction_state_log_num_partitions=1)]
 
 

@@ -80,6 +80,7 @@ def series(metric, values, job="cairn", instance="a"):
 # ---- promtool ----
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_promtool_accepts_the_rules_and_the_dashboards_queries(folder):
     need_clients(PROMTOOL)
     assert f"{len(ALERTS)} rules found" in run(PROMTOOL, "check", "rules", RULES)
@@ -89,6 +90,7 @@ def test_promtool_accepts_the_rules_and_the_dashboards_queries(folder):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_each_alert_fires_for_its_problem_only(folder):
     need_clients(PROMTOOL)
     assert SCENARIOS.keys() == set(ALERTS), SCENARIOS.keys() ^ set(ALERTS)
@@ -209,6 +211,7 @@ def test_share_groups_and_hostile_names_have_a_lag(cluster, cli):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 def test_promtool_accepts_the_lag_of_a_group_with_a_hostile_name(cluster):
     need_clients(PROMTOOL)
     old, = minutes_ago(20)

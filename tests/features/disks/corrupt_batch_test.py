@@ -42,7 +42,8 @@ def repairs(node):
 
 
 @pytest.mark.parametrize(("storage", "library", "number"), [
-    (None, LIBRDKAFKA, ACTIVE), pytest.param(None, JAVA, CLOSED, marks=pytest.mark.with_clients),
+    pytest.param(None, LIBRDKAFKA, ACTIVE, marks=pytest.mark.promise),
+    pytest.param(None, JAVA, CLOSED, marks=pytest.mark.with_clients),
     *(long(storage, library, number) for storage in (EXT4, XFS) for library in (LIBRDKAFKA, JAVA) for number in (CLOSED, ACTIVE))])
 def test_consumers_read_past_a_corrupt_batch_of_the_leader(storage, library, number):
     with disk_cluster(storage, **STABLE_LEADERS) as cluster:

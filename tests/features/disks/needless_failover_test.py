@@ -12,7 +12,7 @@ SHORT_HANG, LONG_HANG, SLOW_PERIOD = 1.5, 6, 15
 FULL_FORM = [long(EXT4, 3), long(XFS, 3)]  # the storage, and a factor for the duration
 AFTERWARDS = 20  # records per partition, which take a second
 
-pytestmark = pytest.mark.seconds(50)
+pytestmark = [pytest.mark.staged, pytest.mark.seconds(50)]
 
 
 def partition_changes(cluster):

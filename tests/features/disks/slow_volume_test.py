@@ -11,7 +11,7 @@ from disk_cluster import EXT4, PLAIN, await_writes, disk_cluster, long
 from node_metrics import metric, metrics
 from waiting import wait_until
 
-pytestmark = pytest.mark.seconds(40)
+pytestmark = [pytest.mark.staged, pytest.mark.seconds(40)]
 
 
 def slow_down(nodes, storage):

@@ -39,6 +39,7 @@ def test_writes_continue_while_the_device_of_a_broker_hangs(storage, library):
         survive_hang(cluster, cluster.plain_broker(), library)
 
 
+@pytest.mark.staged
 @cases((XFS, JAVA))
 def test_writes_continue_while_the_device_of_the_active_controller_hangs(storage, library):
     with disk_cluster(storage, **NO_LAG_TIMEOUT) as cluster:
@@ -46,6 +47,7 @@ def test_writes_continue_while_the_device_of_the_active_controller_hangs(storage
         survive_hang(cluster, cluster.active(), library)
 
 
+@pytest.mark.staged
 @cases((XFS, LIBRDKAFKA))
 def test_a_node_with_slow_flushes_leaves_the_isrs_and_returns(storage, library):
     with disk_cluster(storage) as cluster:

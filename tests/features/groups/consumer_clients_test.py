@@ -12,7 +12,7 @@ from kafka_process import TOOLS, java, tool
 from needs import need_clients, need_jars
 from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(60)]
 CLIENTS = ROOT / "tests/clients"
 PARTITIONS, GROUP = 12, "workers"
 

@@ -184,6 +184,7 @@ def compare(node, on_kafka, is_fast):
     assert_same_as_kafka(absent | found, absent | on_kafka, differences(on_kafka, is_fast))
 
 
+@pytest.mark.promise
 @pytest.mark.cluster(**SETTINGS)
 def test_with_the_defaults(node, on_kafka):
     compare(node, on_kafka, is_fast=True)

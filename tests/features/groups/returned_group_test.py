@@ -12,7 +12,7 @@ from protection import running
 from waiting import wait_until
 from wire import Client
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(30)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(30)]
 NAMES = ("moving", "mixed", "matching", "expiring")
 TIMES = {"min.session.timeout": 1000, "min.heartbeat.interval": 500, "session.timeout": 600_000, "max.session.timeout": 600_000,
          "assignment.interval": 0}

@@ -18,7 +18,7 @@ from share_workers import ShareWorkers
 from waiting import WAIT_SECONDS, wait_for_records
 from wire import Client, record_batch
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(120)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(120)]
 SMALL = {"offsets_topic_num_partitions": 1, "share_coordinator_state_topic_num_partitions": 1}
 QUICK_MEMBERS = {"group_share_heartbeat_interval_ms": 1000, "group_share_min_heartbeat_interval_ms": 1000,
                  "group_share_session_timeout_ms": 8000, "group_share_min_session_timeout_ms": 8000}

@@ -215,6 +215,7 @@ def differences_of_fairness(on_kafka):
     return {case: tuple((response, on_kafka[case][1]) for response in both) for case, both in responses.items()}
 
 
+@pytest.mark.promise
 @pytest.mark.cluster(**SETTINGS)
 def test_with_the_defaults(node, on_kafka):
     assert_same_as_kafka(outcomes_of(node), on_kafka, deliberate_differences())

@@ -13,7 +13,7 @@ from kubernetes_cluster import CHART
 from needs import skip
 from waiting import WAIT_SECONDS
 
-pytestmark = pytest.mark.with_clients
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged]
 SECURED = {"tls": {"enabled": True, "issuerRef": {"name": "internal"}}, "auth": {"enabled": True, "existingSecret": "passwords"}}
 EVERYTHING = SECURED | {
     "controllers": {"dedicated": True}, "rackFromNodeLabel": "zone", "userId": None, "clusterDomain": "example",

@@ -201,6 +201,7 @@ def run_variant(folder, while_mixed, partitions=3, version=VERSION, **options):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 @pytest.mark.seconds(120)
 def test_a_cluster_migrates_there_and_back(folder):
     # A replaced broker waits for its predecessor's session to expire.

@@ -155,6 +155,7 @@ def test_a_kafka_broker_that_lost_its_tail_is_not_elected(folder):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 @pytest.mark.cluster(start=False)
 def test_cairn_on_a_slow_volume_follows_and_leads_kafka(node, folder):
     """Kafka would take the fetch offset of an early fetch for durable, so it must get none."""

@@ -17,6 +17,7 @@ from waiting import WAIT_SECONDS, eventually, wait_until
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 @pytest.mark.seconds(15)
 def test_a_node_that_cannot_join_is_found_by_the_check_and_changes_nothing(folder):
     need_jars()

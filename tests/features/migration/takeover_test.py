@@ -293,6 +293,7 @@ def travel(directory, kraft_version, version, *stops):
 
 
 @pytest.mark.with_clients
+@pytest.mark.staged
 @pytest.mark.seconds(100)
 def test_a_directory_goes_to_cairn_and_back(folder):
     travel(folder, 1, VERSION, Journey.stop_on_cairn, Journey.crash_cairn)

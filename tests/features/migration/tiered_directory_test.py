@@ -45,6 +45,7 @@ def test_a_stored_directory_with_tiered_topics_is_rejected_and_unchanged(node, s
     expect_rejection(node)
 
 
+@pytest.mark.promise
 def test_a_stored_directory_opens_after_the_remedies(node):
     unpack(REMEDIED, node.directory)
     node.start()

@@ -20,7 +20,7 @@ from transaction_wire import Owner
 from waiting import wait_until
 from wire import API_VERSIONS, DESCRIBE_LOG_DIRS, FIRST_FLEXIBLE, Client, compact_array
 
-pytestmark = pytest.mark.seconds(60)
+pytestmark = [pytest.mark.staged, pytest.mark.seconds(60)]
 REQUEST_BYTES = int(os.environ.get("CAIRN_REQUEST_BYTES", "300000"))
 BUDGET = 64 << 20  # for requests, and the same for responses
 MEMORY_LIMIT = 2 << 30  # ends a node before it exhausts the machine

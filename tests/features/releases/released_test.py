@@ -13,7 +13,7 @@ from needs import skip
 from released import RELEASES
 from waiting import WAIT_SECONDS, TimedOut
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(60)]
 # Releases from 8f09f08 on have the test as a file for pytest, and earlier ones as a script.
 PYTEST_FILE = "tests/features/cli/command_test.py"
 SCRIPT = "tests/integration/command_test.py"

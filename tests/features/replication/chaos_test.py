@@ -31,7 +31,7 @@ from node_metrics import active_of
 from waiting import WAIT_SECONDS, eventually, wait_for_records, wait_until
 from wire import Client
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(120)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(120)]
 
 RATE = int(os.environ.get("CAIRN_CHAOS_RATE", 100))
 SECONDS = float(os.environ.get("CAIRN_SECONDS", 60))

@@ -290,6 +290,7 @@ def test_records_survive_later_faults_and_the_files_are_sound(cluster, runs):
     check_with_kafka(*(node.directory / "data" for node in cluster.nodes))
 
 
+@pytest.mark.promise
 @pytest.mark.cluster(shared=False, **STABLE_LEADERS)
 @pytest.mark.parametrize("name", ["kill-leader", "kill-both", "pause-leader", "pause-both"])
 def test_a_failover_does_not_wait_for_the_session_timeout(cluster, name):

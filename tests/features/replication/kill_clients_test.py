@@ -21,7 +21,7 @@ from stream_clients import Fed, console_member, console_producer, go_client, kca
 from waiting import wait_for_records, wait_until
 from wire import Client
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(60)]
 
 KILLS = int(os.environ.get("CAIRN_ROUNDS", 4))
 PARTITIONS, RATE = 6, 50

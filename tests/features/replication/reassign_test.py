@@ -23,7 +23,7 @@ from numbered_clients import GROUP_PARTITIONS, Consumer, Producer, check_records
 from replica_placement import STABLE_LEADERS, create, partition, partitions
 from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(30)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(30)]
 
 SETTINGS = {"size": 3, "min_insync_replicas": 1, "offsets_topic_num_partitions": GROUP_PARTITIONS}
 TOPIC = "moves"

@@ -10,7 +10,7 @@ from schema_site import site_beside
 from apicurio import apicurio
 from schema_registry import framed
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(25)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(25)]
 
 ROW = '{"type": "record", "name": "Row", "fields": [{"name": "id", "type": "long"%s}]}'
 ORDER = 'syntax = "proto3"; package shop; message Order { %s message Line { string article = 1; string note = 2; } }'

@@ -14,6 +14,7 @@ from wire import METADATA, Client, array, string
 pytestmark = pytest.mark.cluster(start=False)
 
 
+@pytest.mark.promise
 def test_an_acl_allows_only_what_it_names(node, folder):
     users = Users(folder, add_authorizer(node, alice="wonder"), alice="wonder")
     node.start()

@@ -15,7 +15,7 @@ from protection import ADMIN, add_authorizer, add_tokens, cairn_as, running, tok
 from transcripts import assert_same_as_kafka, kafka_transcript
 from waiting import wait_until
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(start=False), pytest.mark.seconds(40)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.cluster(start=False), pytest.mark.seconds(40)]
 
 PASSWORDS = {"alice": "wonder", "bob": "builder", "carol": "singer"}
 # {0} is the secret of alice's first token, which the user "token" authenticates with. {1} is the secret of her second.

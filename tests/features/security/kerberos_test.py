@@ -13,7 +13,7 @@ from protection import cairn_as, carries_records_over_a_kill, secure_cluster
 from waiting import WAIT_SECONDS
 from wire import Client
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(start=False), pytest.mark.seconds(25)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.cluster(start=False), pytest.mark.seconds(25)]
 
 
 @pytest.fixture(scope="module")

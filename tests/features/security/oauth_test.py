@@ -24,7 +24,7 @@ from wire import API_VERSIONS, Client
 ALGORITHMS = [f"{kind}{bits}" for kind in ("RS", "PS", "ES") for bits in (256, 384, 512)] + ["EdDSA"]
 SECURE_CLIENTS = ROOT / "tests/clients/python/secure_clients.py"
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(start=False), pytest.mark.seconds(70)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.cluster(start=False), pytest.mark.seconds(70)]
 
 
 @pytest.fixture(scope="module")

@@ -62,6 +62,7 @@ def test_a_producer_is_not_served_during_its_throttle_time(node, cli):
     assert produce(other, 5 * RATE, "slow") == 0
 
 
+@pytest.mark.promise
 def test_a_quota_applies_to_all_connections_of_its_client_and_to_no_other_client(node, cli):
     slow, other = Client(node.bootstrap), Client(node.bootstrap)
     assert slow.create_topic("t") == 0

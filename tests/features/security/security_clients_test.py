@@ -16,7 +16,7 @@ MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")
 STORE_PASSWORD = "store-secret"
 SECURE_CLIENTS = ROOT / "tests/clients/python/secure_clients.py"
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(start=False), pytest.mark.seconds(70)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.cluster(start=False), pytest.mark.seconds(70)]
 
 
 @pytest.fixture(scope="module")

@@ -23,6 +23,7 @@ def start_with_all_listeners(node, **more):
     node.start()
 
 
+@pytest.mark.promise
 def test_each_protocol_and_mechanism_authenticates_its_users(node, folder):
     start_with_all_listeners(node)
     kinds = [("SSL", None)] + [(protocol, mechanism) for protocol in ("SASL_PLAINTEXT", "SASL_SSL")

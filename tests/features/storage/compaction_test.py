@@ -128,6 +128,7 @@ def cleanings(node):
     return node.log.read_text(errors="replace").count("cleaned: partition=load")
 
 
+@pytest.mark.promise
 @pytest.mark.cluster(log_cleaner_backoff_ms=5, log_cleaner_io_max_bytes_per_second=1 << 20)
 def test_killed_while_it_cleans(node):
     """The cleaner is slow enough to be met in the middle of its work."""

@@ -14,7 +14,7 @@ from small_disks import cluster_on_small_disks
 from waiting import wait_for_records, wait_until
 from wire import STORAGE_ERROR, Client, record_batch
 
-pytestmark = pytest.mark.seconds(20)
+pytestmark = [pytest.mark.staged, pytest.mark.seconds(20)]
 
 PARTITIONS = 64
 

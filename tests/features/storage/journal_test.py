@@ -62,6 +62,7 @@ def fill_and_lose_power(node, disk, topic):
     return written
 
 
+@pytest.mark.promise
 @pytest.mark.tsan
 def test_replay_by_a_start(node, disk):
     written = fill_and_lose_power(node, disk, "started")

@@ -19,7 +19,7 @@ from wire import Client
 SOURCE = ROOT / "tests/clients/kafka/MoveReplica.java"
 RECORDS, SIZE = 60_000, 500
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(30)]
+pytestmark = [pytest.mark.staged, pytest.mark.with_clients, pytest.mark.seconds(30)]
 
 
 @pytest.fixture(scope="module")

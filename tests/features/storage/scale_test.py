@@ -15,7 +15,7 @@ from wire import CREATE_TOPICS, NOT_LEADER_OR_FOLLOWER, PRODUCE, REQUEST_TIMEOUT
 PER_TOPIC = 1_000
 WRITTEN = 2_000  # partitions that get a record each
 
-pytestmark = pytest.mark.seconds(20)
+pytestmark = [pytest.mark.staged, pytest.mark.seconds(20)]
 
 
 def descriptors(node):

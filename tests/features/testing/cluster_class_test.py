@@ -45,6 +45,7 @@ def three(folder):
     assert not processes_of(folder) and not cluster.directory.exists()
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize(("fault", "remedy"), [("kill", "start"), ("stop", "start"), ("pause", "resume")])
 def test_records_survive_a_fault_of_the_leader(three, fault, remedy):
     three.run("produce", "orders", "--partition", 0, stdin="before\n")

@@ -10,7 +10,7 @@ from needs import need_clients, need_jars
 from waiting import WAIT_SECONDS
 
 EXAMPLES = ROOT / "examples/testing"
-pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(15)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.seconds(15)]
 
 
 @pytest.fixture(autouse=True)

@@ -150,6 +150,7 @@ def test_one_fetch_serves_all_remote_partitions_and_local_ones_do_not_wait(s3, c
     wait_for_records(lambda: all(fetch_sizes(client, "abc", 500).values()), "one response with records of all remote partitions")
 
 
+@pytest.mark.staged
 def test_more_readers_than_the_cache_has_blocks_for_download_each_byte_about_once(s3, cluster, node, cli):
     """aiven#538"""
     partitions, batch_bytes = 40, 50_000

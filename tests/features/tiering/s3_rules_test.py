@@ -94,6 +94,7 @@ def test_an_unreadable_file_of_a_folder_is_named(cluster, node, cli, folder):
     expect_named(cluster, node, file.name)
 
 
+@pytest.mark.staged
 def test_a_failure_of_the_whole_store_is_not_blamed_on_an_object(s3, cluster, node, cli):
     use_store(cluster, s3.url)
     TieredTopic(cluster, cli).fill(250)

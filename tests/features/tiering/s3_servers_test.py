@@ -9,7 +9,7 @@ from findings import Operator
 from protection import tls_secret
 from waiting import wait_for_records
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(start=False), pytest.mark.seconds(30)]
+pytestmark = [pytest.mark.with_clients, pytest.mark.staged, pytest.mark.cluster(start=False), pytest.mark.seconds(30)]
 
 
 def test_minio_accepts_and_enforces_the_manuals_policy(cluster, node, cli, folder):

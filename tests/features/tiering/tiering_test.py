@@ -29,6 +29,7 @@ def is_empty(store):
     return not any(path.is_file() and not path.name.startswith("cairn-owner-") for path in store.rglob("*"))
 
 
+@pytest.mark.promise
 @pytest.mark.tsan
 def test_records_leave_the_disk_and_stay_readable_after_a_crash(store, cluster, node, cli):
     topic = TieredTopic(cluster, cli).fill()

@@ -108,6 +108,7 @@ def record_kafka():
         return responses_of(kafka)
 
 
+@pytest.mark.promise
 @pytest.mark.cluster(**SETTINGS)
 def test_the_coordinator_responds_as_kafkas(node):
     assert_same_as_kafka(responses_of(node), kafka_transcript("transaction_states", record_kafka), DELIBERATE)

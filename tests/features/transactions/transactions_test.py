@@ -16,7 +16,7 @@ from copiers import Copier, first_difference, jvm, librdkafka
 from needs import need_clients, need_jars
 from waiting import WAIT_SECONDS, wait_for_records
 
-pytestmark = [pytest.mark.with_clients, pytest.mark.tsan, pytest.mark.seconds(50)]
+pytestmark = [pytest.mark.staged, pytest.mark.with_clients, pytest.mark.tsan, pytest.mark.seconds(50)]
 SECONDS, SEED = float(os.environ.get("CAIRN_SECONDS", 25)), int(os.environ.get("CAIRN_SEED", 7))
 PARTITIONS = 4
 GROUPS = {"natives": [librdkafka, librdkafka], "jvms": [jvm]}
