@@ -244,13 +244,14 @@ Task<Result<backup::Point>> Archive::load(std::uint64_t number) {
 
 /// A point that `prune` has deleted since the listing is not damaged.
 Task<Result<backup::Point>> Archive::load_newest_intact() {
-  const auto newest_listed = [this] { return points_.empty() ? 0 : points_.rbegin()->first; };
   for (;;) {
-    const std::uint64_t newest = newest_listed();
+    const std::uint64_t newest = points_.empty() ? 0 : points_.rbegin()->first;
     CO_TRY(backup::Point point, co_await newest_intact_of(*this));
     if (point.header.number == newest) co_return point;
     CO_TRY(const bool have_changed, co_await have_points_changed(points_));
-    if (!have_changed && newest_listed() == newest) co_return point;
+    if (have_changed) continue;
+    points_.erase(points_.upper_bound(newest), points_.end());  // these have not been examined
+    co_return point;
   }
 }
 

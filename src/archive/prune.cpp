@@ -11,6 +11,15 @@ using runtime::Task;
 
 namespace {
 
+/// Of the points with a higher number, the one that was stored first; 0 if there is none. A stray
+/// point is stored after the points that follow its gap, so it is not that one.
+std::uint64_t first_stored_after(const std::map<std::uint64_t, WallTime>& times,
+                                 std::uint64_t number) {
+  const auto time_of = [](const auto& row) { return row.second; };
+  const auto first = std::ranges::min_element(times.upper_bound(number), times.end(), {}, time_of);
+  return first == times.end() ? 0 : first->first;
+}
+
 class Pruner {
  public:
   Pruner(Archive& archive, PruneOptions options)
@@ -29,7 +38,8 @@ class Pruner {
       } else if (pruning.may_shrink(pack.name)) {
         // The newest generation of a pack replaces the others, if it is intact.
         if (!examined.empty() && examined.back().name.number == pack.name.number) {
-          CO_TRY(const bool replaces, co_await is_intact(pack));
+          CO_TRY(const bool replaces,
+                 co_await is_intact(pack, "delete it, and its earlier generation takes its place"));
           if (replaces) doomed.push_back(examined.back());
           examined.pop_back();
           if (!replaces) continue;
@@ -60,30 +70,29 @@ class Pruner {
     if (!runtime::is_not_found(error)) result_.problems.emplace_back(error.message());
   }
 
-  Task<Result<bool>> is_intact(ListedPack pack) {
+  Task<Result<bool>> is_intact(ListedPack pack, const char* remedy) {
     const auto extents = co_await archive_.read_contents(pack);
     Result<Bytes> bytes;
     if (!extents) bytes = std::unexpected(extents.error());
     if (extents && !extents->empty()) bytes = co_await archive_.read_extents(pack, *extents);
     if (bytes) co_return true;
     if (!is_damage(bytes.error())) co_return std::unexpected(bytes.error());
-    if (!runtime::is_not_found(bytes.error())) {
-      result_.problems.push_back(fmt::format(
-          "{}; delete it, and its earlier generation takes its place", bytes.error().message()));
-    }
+    if (!runtime::is_not_found(bytes.error()))
+      result_.problems.push_back(fmt::format("{}; {}", bytes.error().message(), remedy));
     co_return false;
   }
 
   /// Another `prune` may delete the points that a plan reads.
   Task<Result<backup::Pruning>> plan_for_current_points() {
     constexpr int most_plans = 3;
-    for (int attempt = 1;; ++attempt) {
+    for (int attempt = 0; attempt < most_plans; ++attempt) {
       Archive::Points listed = archive_.points();
       Result<backup::Pruning> pruning = co_await plan();
-      if (pruning || attempt == most_plans) co_return pruning;
+      if (pruning) co_return pruning;
       CO_TRY(const bool have_changed, co_await archive_.have_points_changed(std::move(listed)));
       if (!have_changed) co_return pruning;
     }
+    co_return invalid("another `cairn backup prune` is deleting points; wait until it has ended");
   }
 
   /// A damaged point that it needs stops it, because missing information never allows a deletion.
@@ -99,9 +108,9 @@ class Pruner {
     result_.oldest = {oldest.header.base, chains.front().base.header.time};
     // A writer that had stalled can put a single point into the gap that an earlier run has left.
     // Its state says nothing about the later points, so the oldest base never decides alone.
-    const auto next = times.upper_bound(oldest.header.number);
-    if (oldest.header.is_base() && next != times.end()) {
-      CO_TRY(const auto second, co_await archive_.read_point(next->first));
+    const std::uint64_t next = first_stored_after(times, oldest.header.number);
+    if (oldest.header.is_base() && next != 0) {
+      CO_TRY(const auto second, co_await archive_.read_point(next));
       if (second.header.base > oldest.header.base) {
         CO_TRY(chains.emplace_back().base, co_await archive_.load(second.header.base));
       }
@@ -164,6 +173,10 @@ class Pruner {
       CO_TRY(const Bytes bytes, co_await archive_.read_extents(pack, extents));
       const backup::BuiltPack smaller = pruning.rewrite(pack.name, extents, bytes);
       CO_TRY(co_await archive_.create_pack(smaller));
+      // Another `prune` may have stored an object with that name first.
+      const ListedPack stored{smaller.name, smaller.bytes.size()};
+      CO_TRY(const bool replaces, co_await is_intact(stored, "run `cairn backup prune` again"));
+      if (!replaces) co_return Result<>();
       CO_TRY(co_await archive_.remove_pack(pack.name));
       result_.bytes += pack.bytes - std::min<std::uint64_t>(smaller.bytes.size(), pack.bytes);
     }

@@ -323,8 +323,11 @@ Task<Result<>> restore(Archive& archive, Clients& target, RestoreOptions options
     const std::uint64_t point = restoration.point.header.number;
     CO_TRY(const bool have_changed, co_await archive.have_points_changed(archive.points()));
     if (!have_changed || archive.points().contains(point)) co_return restored;
-    if (point != 0 || choice == most_choices)
-      co_return invalid("the point was pruned meanwhile; pause `cairn backup prune`, and repeat");
+    if (point != 0 || choice == most_choices) {
+      co_return invalid(
+          "the point was pruned meanwhile; pause `cairn backup prune`, and delete any incomplete "
+          "topic before the next restore");
+    }
     restoration = {};
   }
 }

@@ -17,7 +17,7 @@ class Verifier {
   Verifier(Archive& archive, VerifyDepth depth, OnProgress on_progress)
       : archive_(archive), depth_(depth), on_progress_(std::move(on_progress)) {}
 
-  /// Nothing if the points have changed so much that the verification must begin again.
+  /// Nothing if `prune` has changed so much that the verification must begin again.
   Task<Result<std::optional<Verification>>> run() {
     CO_TRY(newest_, co_await archive_.load_newest_intact());
     for (const auto& [copy, loss] : newest_.state.losses)
@@ -27,13 +27,14 @@ class Verifier {
     for (const Verification of_packs = result_;;) {
       CO_TRY(co_await check_points(numbers));
       if (result_.damaged_points == 0) co_return result_;
+      CO_TRY(const bool has_missed, co_await has_missed_a_pack());
+      if (has_missed) co_return std::nullopt;
       CO_TRY(const bool have_changed, co_await archive_.have_points_changed(archive_.points()));
       if (!have_changed) co_return result_;
-      // The packs are read again only if necessary. `prune` deletes none that a listed point needs.
       const auto is_gone = [this](std::uint64_t one) { return !archive_.points().contains(one); };
-      if (is_gone(newest_.header.number) || is_gone(numbers.back()) ||
-          std::erase_if(numbers, is_gone) == 0)
-        co_return std::nullopt;
+      if (is_gone(numbers.back())) co_return std::nullopt;
+      // The packs need no second reading, because `prune` deletes none that a listed point needs.
+      if (std::erase_if(numbers, is_gone) == 0) co_return result_;
       result_ = of_packs;
       point_ = {};
       explained_.clear();
@@ -65,6 +66,15 @@ class Verifier {
     CO_TRY(const std::vector<ListedPack> listed, co_await archive_.list_packs());
     packs_ = backup::packs_of(listed, newest_.state.sessions, newest_.header.next_pack);
     co_return Result<>();
+  }
+
+  /// Both listings lack a pack if one `prune` replaces it during the first, and another during the
+  /// second.
+  Task<Result<bool>> has_missed_a_pack() {
+    const std::map<std::uint64_t, ListedPack> known = packs_;
+    CO_TRY(co_await list_packs());
+    const auto is_new = [&known](const auto& row) { return !known.contains(row.first); };
+    co_return std::ranges::any_of(packs_, is_new);
   }
 
   Task<Contents> read_pack(ListedPack pack) {

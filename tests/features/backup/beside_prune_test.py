@@ -28,7 +28,7 @@ class ChangingStore(S3Mock):
     def begin(self, *states, when=lambda method, query: True):
         """The objects have the first state. Each request for which `when` is true brings the changes to the next one."""
         self.objects, self.states, self.when = dict(states[0]), list(states), when
-        self.keys_before_change = set()
+        self.keys_before_change, self.late = set(), ()  # the objects that were stored after the others
 
     @property
     def has_changed(self):
@@ -49,7 +49,10 @@ class ChangingStore(S3Mock):
 
     def list_objects(self, query):
         status, listed, headers = super().list_objects(query)
-        return status, listed.replace(b"<Size>", b"<LastModified>2026-01-01T00:00:00.000Z</LastModified><Size>"), headers
+
+        def with_time(found):
+            return found[0] + b"<LastModified>2026-01-01T00:00:0%d.000Z</LastModified>" % (found[1].decode() in self.late)
+        return status, re.sub(b"<Key>(.*?)</Key>", with_time, listed), headers
 
     def sweep(self, before, after):
         """Yields once for each request at which the change can happen, and once more for a command that ends before it."""
@@ -174,6 +177,7 @@ def test_a_restore_by_time_names_a_closer_point_that_is_missing(history, target)
 
 def test_a_stray_point_does_not_decide_what_later_points_need(history):
     history.store.begin(history.stray | history.renewed)
+    history.store.late = set(history.stray)
     history.cli("backup", "prune", history.store.url, "--erase")
     assert history.renewed.items() <= history.store.objects.items()
 
@@ -188,6 +192,33 @@ def test_a_corrupt_generation_does_not_replace_an_intact_one(history):
     history.cli("backup", "verify", history.store.url, "--read")
 
 
+def test_a_rewrite_keeps_its_source_if_another_prune_has_stored_a_corrupt_copy(history):
+    corrupt = {key: history.pruned[key][::-1] for key in packs_of(history.pruned) - packs_of(history.whole)}
+    history.store.begin(history.whole, history.whole | corrupt, when=lambda method, _: method == "DELETE")
+    assert "again" in history.cli("backup", "prune", history.store.url, *PRUNE, code=1)
+    for key in corrupt:
+        del history.store.objects[key]
+    history.cli("backup", "verify", history.store.url, "--read")
+
+
+def test_a_prune_whose_plans_are_overtaken_names_the_other(history):
+    """The oldest point disappears during each plan."""
+    points, listings = sorted(key for key in history.whole if "/points/" in key), itertools.count(-2)
+    states = [{key: content for key, content in (history.whole | history.renewed).items() if key not in points[:count]}
+              for count in range(len(points))]
+    history.store.begin(*states, when=lambda _, query: query.get("prefix", "").endswith("packs/") and next(listings) in (0, 2, 4))
+    assert "another `cairn backup prune`" in refusal(history.cli, "backup", "prune", history.store.url)
+
+
+def test_a_single_run_repairs_a_loss_while_older_points_are_deleted(history):
+    points = sorted(key for key in history.whole if "/points/" in key)
+    damaged = {key: content for key, content in (history.whole | history.renewed).items() if "/packs/" not in key}
+    states = [{key: content for key, content in damaged.items() if key not in points[:count]} for count in range(len(points))]
+    history.store.begin(*states, when=lambda _, query: query.get("prefix", "").endswith("points/") and history.store.downloads)
+    history.store.downloads.clear()
+    assert history.backup.once()["kind"] == "exact"
+
+
 def test_a_pack_that_is_written_after_the_plan_is_kept(history):
     """A writer that continues before a damaged point uses the numbers of packs again."""
     packs = {key: history.stray[key] for key in packs_of(history.stray)}
@@ -196,9 +227,15 @@ def test_a_pack_that_is_written_after_the_plan_is_kept(history):
     assert packs and packs.items() <= history.store.objects.items()
 
 
+def test_verify_finds_a_pack_that_both_listings_have_missed(history):
+    listings, without_packs = itertools.count(), {key: content for key, content in history.pruned.items() if "/packs/" not in key}
+    history.store.begin(without_packs, history.pruned, when=lambda _, query: query.get("prefix", "").endswith("packs/") and next(listings))
+    history.cli("backup", "verify", history.store.url)
+
+
 def test_verify_ends_although_its_points_are_pruned_again_and_again(history):
-    """Each pass lists the packs twice, and the points change during the first of these listings."""
+    """Each pass lists the packs four times, and the points change during the first of these listings."""
     listings = itertools.count()
     history.store.begin(*[history.renewed, history.pruned] * 10,
-                        when=lambda _, query: query.get("prefix", "").endswith("packs/") and next(listings) % 2 == 0)
+                        when=lambda _, query: query.get("prefix", "").endswith("packs/") and next(listings) % 4 == 0)
     assert "a longer --keep" in refusal(history.cli, "backup", "verify", history.store.url)
