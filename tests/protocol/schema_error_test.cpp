@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A mistake in a schema file is reported with file, line, field and what was expected.
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 
@@ -13,36 +14,45 @@ namespace {
 
 using ::testing::HasSubstr;
 
-// The error that a record file named thing.yaml with these fields gives.
-std::string error_of(const std::string& fields,
-                     const std::string& head = "versions: 0-2\nflexible: 1+\n") {
-  const std::filesystem::path folder = ::testing::TempDir() + "/cairn_schema_error";
-  std::filesystem::create_directories(folder / "record");
-  const auto path = folder / "record" / "thing.yaml";
-  std::ofstream(path) << "record: Thing\nabout: a thing\n" << head << "fields:\n" << fields;
+// Other runs and other users share the temporary directory.
+std::filesystem::path own_folder() {
+  std::string name = ::testing::TempDir() + "cairn-schema-XXXXXX";
+  EXPECT_NE(::mkdtemp(name.data()), nullptr);
+  return name;
+}
+
+std::string read_and_remove(const std::filesystem::path& folder,
+                            const std::filesystem::path& path) {
+  std::string message = "no error";
   try {
     read_schema_file(folder, path);
   } catch (const SchemaError& error) {
-    return error.what();
+    message = error.what();
   }
-  return "no error";
+  std::filesystem::remove_all(folder);
+  return message;
+}
+
+// The error that a record file named thing.yaml with these fields gives.
+std::string error_of(const std::string& fields,
+                     const std::string& head = "versions: 0-2\nflexible: 1+\n") {
+  const std::filesystem::path folder = own_folder();
+  std::filesystem::create_directories(folder / "record");
+  const auto path = folder / "record" / "thing.yaml";
+  std::ofstream(path) << "record: Thing\nabout: a thing\n" << head << "fields:\n" << fields;
+  return read_and_remove(folder, path);
 }
 
 // The same of an API with this line of what it needs.
 std::string error_of_api(const std::string& needs,
                          const std::string& routing = "routing: connection\n") {
-  const std::filesystem::path folder = ::testing::TempDir() + "/cairn_schema_error";
+  const std::filesystem::path folder = own_folder();
   std::filesystem::create_directories(folder / "api");
   const auto path = folder / "api" / "99_thing.yaml";
   const std::string message = ":\n  versions: 0\n  flexible: 0+\n  fields: []\n";
   std::ofstream(path) << "api: Thing\nkey: 99\nabout: a thing\nlisteners: [broker]\n"
                       << needs << routing << "request" << message << "response" << message;
-  try {
-    read_schema_file(folder, path);
-  } catch (const SchemaError& error) {
-    return error.what();
-  }
-  return "no error";
+  return read_and_remove(folder, path);
 }
 
 }  // namespace
