@@ -40,7 +40,7 @@ def admin(bootstrap):
 
 def producer(bootstrap, **more):
     return Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "linger.ms": 5,
-                     "message.timeout.ms": WAIT_SECONDS * 1000, **{k.replace("_", "."): v for k, v in more.items()}})
+                     **{k.replace("_", "."): v for k, v in more.items()}})
 
 
 def consumer(bootstrap, group="reader", **more):
