@@ -9,8 +9,8 @@ import runpy
 import urllib.request
 
 from cairn_process import ROOT, run
+from findings import LONG_TIMEOUT
 from released import HERE
-from stored_data import PATIENT
 from waiting import WAIT_SECONDS, eventually, wait_until
 
 
@@ -50,7 +50,7 @@ def interfaces_of(programs, sources, folder):
     url, wait = folder / "backup", ("--wait", WAIT_SECONDS)
 
     def cairn(*words, **options):
-        return run(programs / "cairn", *PATIENT, *words, env=environment, **options)
+        return run(programs / "cairn", *LONG_TIMEOUT, *words, env=environment, **options)
 
     def fields(command, *words, **options):
         printed = json.loads(cairn(*command.split(), *words, "--json", **options) or "{}")

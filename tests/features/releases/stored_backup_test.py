@@ -6,9 +6,10 @@ import pytest
 
 from archives import unpack
 from command_line import Cli
+from findings import LONG_TIMEOUT
 from released import BACKED_UP, assert_contained
 from stored_backup import UNFINISHED_RESTORE, WITHOUT_CLEANER, contents_of, heartbeats_of, records_of, restore_into, without
-from stored_data import PATIENT, archive_of, check_security, configure
+from stored_data import archive_of, check_security, configure
 from waiting import eventually
 
 pytestmark = [pytest.mark.seconds(10), pytest.mark.cluster(start=False), pytest.mark.parametrize("commit", BACKED_UP)]
@@ -16,7 +17,7 @@ pytestmark = [pytest.mark.seconds(10), pytest.mark.cluster(start=False), pytest.
 
 @pytest.fixture
 def cli(node):
-    return Cli(node.bootstrap, *PATIENT)
+    return Cli(node.bootstrap, *LONG_TIMEOUT)
 
 
 @pytest.fixture

@@ -8,11 +8,11 @@ import struct
 
 from cairn_process import free_port
 from command_line import Cli
+from findings import LONG_TIMEOUT
 from group_wire import Group
 from protection import client_settings, write_properties
 from released import HERE, TIERED
 from share_streams_wire import NewerGroup
-from waiting import WAIT_SECONDS
 from wire import Client
 
 STOPS = ("clean", "killed")
@@ -20,7 +20,6 @@ RECORDS = 1000
 USER, PASSWORD = "alice", "wonder"
 
 MOVED_PARTITIONS = 4
-PATIENT = ("--timeout", WAIT_SECONDS)  # options of `cairn`
 
 
 def journaled_partitions(commit):
@@ -60,7 +59,7 @@ def check_security(node):
     def cli_with(password):
         settings = client_settings("SASL_PLAINTEXT", "SCRAM-SHA-512", user=USER, password=password)
         properties = write_properties(node.directory / "client.properties", settings)
-        return Cli(f"127.0.0.1:{node.sasl_port}", *PATIENT, "--command-config", properties)
+        return Cli(f"127.0.0.1:{node.sasl_port}", *LONG_TIMEOUT, "--command-config", properties)
     cli_with(PASSWORD)("produce", "allowed", stdin="one\n")
     assert "TOPIC_AUTHORIZATION_FAILED" in cli_with(PASSWORD).attempt("produce", "rolled", stdin="one\n").stderr
     assert "SASL_AUTHENTICATION_FAILED" in cli_with("wrong").attempt("produce", "allowed", stdin="one\n").stderr

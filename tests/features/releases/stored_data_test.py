@@ -8,12 +8,12 @@ import pytest
 
 from archives import unpack
 from command_line import Cli
+from findings import LONG_TIMEOUT
 from log_files import batches_of
 from released import BACKED_UP, JOURNALED, RELEASES, SECURED, TIERED, assert_contained, assert_continues, outputs_of, read, read_topic
 from resizing import await_report, await_rest, loads, set_rate
 from stored_data import (
     MOVED_PARTITIONS,
-    PATIENT,
     RECORDS,
     STOPS,
     archive_of,
@@ -36,7 +36,7 @@ pytestmark = pytest.mark.seconds(20)
 
 @pytest.fixture
 def cli(cluster):
-    return Cli(cluster.bootstrap, *PATIENT)
+    return Cli(cluster.bootstrap, *LONG_TIMEOUT)
 
 
 def check_transactions(cli, open_producer):
@@ -179,6 +179,6 @@ def test_the_balancer_continues_the_stored_drain(cluster, cli, commit):
     set_rate(cli, 100_000_000)
     await_rest(cli, lambda report: loads(report) == {1: MOVED_PARTITIONS, 2: 0})
     cluster.nodes[1].stop()
-    found = read_topic(Cli(cluster.nodes[0].bootstrap, *PATIENT), "moved")
+    found = read_topic(Cli(cluster.nodes[0].bootstrap, *LONG_TIMEOUT), "moved")
     assert [line.rstrip(".") for line in found] == expected["records"]
     assert {len(line.split()[-1]) for line in found} == {4000}
