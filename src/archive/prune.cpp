@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cairn/archive/upkeep.hpp>
+#include <cairn/base/required.hpp>
 
 #include "gather.hpp"
 
@@ -10,15 +11,6 @@ using backup::PackFate;
 using runtime::Task;
 
 namespace {
-
-/// Of the points with a higher number, the one that was stored first; 0 if there is none. A stray
-/// point is stored after the points that follow its gap, so it is not that one.
-std::uint64_t first_stored_after(const std::map<std::uint64_t, WallTime>& times,
-                                 std::uint64_t number) {
-  const auto time_of = [](const auto& row) { return row.second; };
-  const auto first = std::ranges::min_element(times.upper_bound(number), times.end(), {}, time_of);
-  return first == times.end() ? 0 : first->first;
-}
 
 class Pruner {
  public:
@@ -37,7 +29,8 @@ class Pruner {
         doomed.push_back(pack);
       } else if (pruning.may_shrink(pack.name)) {
         // The newest generation of a pack replaces the others, if it is intact.
-        if (!examined.empty() && examined.back().name.number == pack.name.number) {
+        if (!examined.empty() && examined.back().name.number == pack.name.number &&
+            examined.back().name.session == pack.name.session) {
           CO_TRY(const bool replaces,
                  co_await is_intact(pack, "delete it, and its earlier generation takes its place"));
           if (replaces) doomed.push_back(examined.back());
@@ -108,9 +101,9 @@ class Pruner {
     result_.oldest = {oldest.header.base, chains.front().base.header.time};
     // A writer that had stalled can put a single point into the gap that an earlier run has left.
     // Its state says nothing about the later points, so the oldest base never decides alone.
-    const std::uint64_t next = first_stored_after(times, oldest.header.number);
-    if (oldest.header.is_base() && next != 0) {
-      CO_TRY(const auto second, co_await archive_.read_point(next));
+    const auto next = backup::first_stored_after(times, oldest.header.number);
+    if (oldest.header.is_base() && next) {
+      CO_TRY(const auto second, co_await archive_.read_point(required(next)));
       if (second.header.base > oldest.header.base) {
         CO_TRY(chains.emplace_back().base, co_await archive_.load(second.header.base));
       }

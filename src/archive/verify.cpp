@@ -151,11 +151,17 @@ class Verifier {
     } else if (!has_chain && point_.header.number == number - 1) {
       add_problem(fmt::format("point {} does not follow the previous one", number));
     }
-    if (has_chain) {
+    const bool is_checked = has_chain && point_.shares_packs_with(newest_);
+    if (is_checked) {
       if (stored->header.is_base()) result_.incomplete.clear();
       for (const auto& [partition, copy] : stored->changes.copies) check_copy(partition, copy);
+    } else if (has_chain) {
+      add_problem(fmt::format(
+          "point {0} is not verified, because the newest points do not build on its packs; `cairn "
+          "restore --dry-run --point {0}` checks it",
+          number));
     }
-    result_.is_newest_good = has_chain && result_.incomplete.empty();
+    result_.is_newest_good = is_checked && result_.incomplete.empty();
     if (!result_.is_newest_good) {
       ++result_.damaged_points;
     } else if (point_.header.kind != backup::PointKind::partial) {

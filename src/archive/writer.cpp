@@ -82,13 +82,7 @@ class Writer {
     CO_TRY(backup::Point last, co_await archive_.load_newest_intact());
     const std::uint64_t newest = archive_.points().empty() ? 0 : archive_.points().rbegin()->first;
     if (last.header.number != newest) {
-      report(
-          {fmt::format("the points after {} are damaged, so the backup continues from there; "
-                       "run `cairn backup verify`",
-                       last.header.number)});
-      last.header.number = newest;
-      last.header.cluster_id.clear();
-      last.base_bytes = 0;  // begins a chain
+      CO_TRY(co_await skip_damaged(last, newest));
     }
     CO_TRY(check_selection(last.state));
     backup::Recorder recorder(std::move(last), archive_.shard().random()());
@@ -101,6 +95,22 @@ class Writer {
     const Result<> ended = co_await write_points(recorder, copier, cutter);
     co_await copier.stop();
     co_return ended;
+  }
+
+  /// `prune` may be deleting the records of any chain but the newest, so a writer builds on the
+  /// intact point only if it is known to be in that chain.
+  Task<Result<>> skip_damaged(backup::Point& intact, std::uint64_t newest) {
+    const Result<backup::StoredPoint> top = co_await archive_.read_point(newest);
+    if (!top && !is_damage(top.error())) co_return std::unexpected(top.error());
+    CO_TRY(const std::vector<backup::ListedPack> packs, co_await archive_.list_packs());
+    const bool is_in_newest_chain = top && top->header.base == intact.header.base;
+    options_.copies_all_anew |= !is_in_newest_chain;
+    report(
+        {fmt::format("the points after {} are damaged, so the backup {}; run `cairn backup verify`",
+                     intact.header.number,
+                     is_in_newest_chain ? "continues from there" : "copies all partitions anew")});
+    intact.skip_damaged(newest, packs.empty() ? 0 : packs.back().name.number + 1);
+    co_return Result<>();
   }
 
   Task<> note_new_backup() {

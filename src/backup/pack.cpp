@@ -34,9 +34,15 @@ std::optional<PackName> PackName::parse(std::string_view text) {
   return name.text() == text ? std::optional(name) : std::nullopt;
 }
 
+std::optional<std::uint64_t> session_at(const Rows<std::uint64_t, std::uint64_t>& sessions,
+                                        std::uint64_t pack) {
+  const auto after = sessions.upper_bound(pack);
+  if (after == sessions.begin()) return std::nullopt;
+  return std::prev(after)->second;
+}
+
 bool belongs_to(const Rows<std::uint64_t, std::uint64_t>& sessions, const PackName& name) {
-  const auto after = sessions.upper_bound(name.number);
-  return after != sessions.begin() && std::prev(after)->second == name.session;
+  return session_at(sessions, name.number) == name.session;
 }
 
 Result<std::vector<Extent>> decode_contents(const ListedPack& pack, BytesView bytes) {

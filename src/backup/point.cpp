@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/backup/pack.hpp>
 #include <cairn/backup/point.hpp>
 #include <cairn/base/display.hpp>
 
@@ -78,6 +79,22 @@ bool Point::ends_chain(std::int64_t next_time) const {
   constexpr std::int64_t longest_chain_ms = 3'600'000;
   return header.number + 1 - header.base >= longest_chain || bytes_since_base >= 2 * base_bytes ||
          std::abs(next_time - base_time) >= longest_chain_ms;
+}
+
+void Point::skip_damaged(std::uint64_t newest, std::uint64_t next_free_pack) {
+  header.number = newest;
+  header.cluster_id.clear();  // no stored point has this header
+  base_bytes = 0;
+  if (next_free_pack <= header.next_pack) return;
+  state.sessions[header.next_pack] = skipped_session;
+  header.next_pack = next_free_pack;
+}
+
+/// A session is one run of a writer, so points that agree on a pack agree on all earlier ones.
+bool Point::shares_packs_with(const Point& later) const {
+  const std::uint64_t last_pack = header.next_pack - 1;
+  return last_pack < later.header.next_pack &&
+         session_at(state.sessions, last_pack) == session_at(later.state.sessions, last_pack);
 }
 
 }  // namespace cairn::backup

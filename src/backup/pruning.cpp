@@ -18,6 +18,15 @@ std::uint64_t oldest_to_keep(const std::map<std::uint64_t, WallTime>& stored, Du
   return oldest;
 }
 
+std::optional<std::uint64_t> first_stored_after(const std::map<std::uint64_t, WallTime>& stored,
+                                                std::uint64_t number) {
+  const auto time_of = [](const auto& row) { return row.second; };
+  const auto first =
+      std::ranges::min_element(stored.upper_bound(number), stored.end(), {}, time_of);
+  if (first == stored.end()) return std::nullopt;
+  return first->first;
+}
+
 Pruning::Pruning(std::vector<KeptChain> chains, const Point& newest, Erasure erasure)
     : chains_(std::move(chains)),
       sessions_(newest.state.sessions),
@@ -37,7 +46,12 @@ bool Pruning::keeps(std::uint64_t point) const {
 }
 
 bool Pruning::is_orphan(const PackName& name) const {
-  return name.number < next_pack_ && !belongs_to(sessions_, name);
+  if (name.number >= next_pack_ || belongs_to(sessions_, name)) return false;
+  if (session_at(sessions_, name.number) != skipped_session) return true;
+  // The skipped points go once the oldest kept chain is one that skips them too.
+  const Point& oldest = chains_.front().base;
+  return name.number < oldest.header.next_pack &&
+         session_at(oldest.state.sessions, name.number) == skipped_session;
 }
 
 bool Pruning::may_shrink(const PackName& name) const {

@@ -47,6 +47,12 @@ struct ListedPack {
   std::uint64_t bytes = 0;
 };
 
+/// In a table of sessions, it marks the packs of points that a writer could not read and skipped.
+inline constexpr std::uint64_t skipped_session = 0;
+
+/// The session whose pack with that number a point uses; nothing before the first session.
+std::optional<std::uint64_t> session_at(const Rows<std::uint64_t, std::uint64_t>& sessions,
+                                        std::uint64_t pack);
 /// Whether a point with these sessions uses the pack. Others are from an interrupted writer.
 bool belongs_to(const Rows<std::uint64_t, std::uint64_t>& sessions, const PackName& name);
 

@@ -71,6 +71,11 @@ struct Point {
   /// Whether the next point should be a base: the chain is long, larger than its base, or old.
   /// `prune` deletes only whole chains.
   bool ends_chain(std::int64_t next_time) const;
+  /// Makes a writer continue after the unreadable points up to `newest`, with a new chain. Their
+  /// packs keep their numbers, because those points count again if a missing object returns.
+  void skip_damaged(std::uint64_t newest, std::uint64_t next_free_pack);
+  /// Whether `later` counts the same packs as this point does. A stray or skipped point has others.
+  bool shares_packs_with(const Point& later) const;
 };
 
 }  // namespace cairn::backup

@@ -13,6 +13,10 @@ namespace cairn::backup {
 /// The newest point that is at least `window` older than the newest of all, so that any moment of
 /// the window can be restored; else the oldest. REQUIRES: there is one.
 std::uint64_t oldest_to_keep(const std::map<std::uint64_t, WallTime>& stored, Duration window);
+/// Of the points with a higher number, the one that was stored first. A stray point is stored after
+/// the points that follow its gap, so it is not that one.
+std::optional<std::uint64_t> first_stored_after(const std::map<std::uint64_t, WallTime>& stored,
+                                                std::uint64_t number);
 
 /// Consecutive points that are kept.
 struct KeptChain {
@@ -29,7 +33,7 @@ class Pruning {
   Pruning(std::vector<KeptChain> chains, const Point& newest, Erasure erasure);
 
   bool keeps(std::uint64_t point) const;
-  /// Written by an interrupted writer, and in no point now or later.
+  /// In no kept point, now or later: from an interrupted writer, or of skipped points that go.
   bool is_orphan(const PackName& name) const;
   /// False: all of it is needed, whatever it holds.
   bool may_shrink(const PackName& name) const;

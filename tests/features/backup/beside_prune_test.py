@@ -220,7 +220,7 @@ def test_a_single_run_repairs_a_loss_while_older_points_are_deleted(history):
 
 
 def test_a_pack_that_is_written_after_the_plan_is_kept(history):
-    """A writer that continues before a damaged point uses the numbers of packs again."""
+    """A writer of 0.4.0 that continues before a damaged point uses the numbers of packs again."""
     packs = {key: history.stray[key] for key in packs_of(history.stray)}
     history.store.begin(history.whole, history.whole | packs, when=lambda method, _: method == "DELETE")
     history.cli("backup", "prune", history.store.url, *PRUNE)

@@ -113,6 +113,23 @@ def test_a_corrupt_point_is_named_and_the_backup_continues(cli, backup, target):
     assert records(target, "t") == records(cli, "t")
 
 
+def test_points_that_a_writer_has_skipped_restore_when_their_object_is_repaired(cli, backup, target):
+    fill_in_steps(cli, backup)
+    skipped_records, lost = records(cli, "t"), backup.files("points")[-1]
+    content = lost.read_bytes()
+    lost.write_bytes(b"")
+    cli("produce", "t", stdin="later\n")
+    assert "copies all partitions anew" in cli.attempt("backup", "run", backup.url, "--once").stderr
+    numbers = [pack.name.partition("-")[0] for pack in backup.files("packs")]
+    assert len(numbers) == len(set(numbers))
+
+    cli("backup", "prune", backup.url)
+    lost.write_bytes(content)
+    assert "point 3 is not verified" in "".join(cli.json("backup", "verify", backup.url, code=1)["problems"])
+    target("restore", backup.url, "--point", 3)
+    assert records(target, "t") == skipped_records
+
+
 def test_killed_writers_and_restores_repeat_no_record(cli, backup, target):
     cli("topic", "create", "t", "--partitions", 4)
     for step in range(1, 6):

@@ -231,4 +231,33 @@ TEST_F(Backup, ages_points_by_the_stores_time_and_not_by_their_count) {
   EXPECT_EQ(oldest_to_keep(stored, 5h), 1U) << "a store that tells no time";
 }
 
+TEST_F(Backup, takes_no_stray_for_the_point_that_follows_a_gap) {
+  const std::map<std::uint64_t, WallTime> stored{
+      {1, now + 2h}, {4, now + 3h}, {7, now}, {8, now + 1h}};
+  EXPECT_EQ(first_stored_after(stored, 1), 7U);
+  EXPECT_EQ(first_stored_after(stored, 8), std::nullopt);
+}
+
+TEST_F(Backup, keeps_the_packs_of_skipped_points_until_those_points_are_pruned) {
+  take(orders, {batch_of(0, "a")}, 1);
+  const Point intact = store_point();
+  take(orders, {batch_of(1, "b")}, 2);
+  const Point skipped = store_point();
+
+  Point resumed = intact;
+  resumed.skip_damaged(skipped.header.number, skipped.header.next_pack);
+  recorder = Recorder(resumed, 2);
+  take(orders, {batch_of(1, "b"), batch_of(2, "c")}, 3);
+  const Point newest = store_point();
+
+  ASSERT_TRUE(newest.header.is_base());
+  EXPECT_EQ(packs[2].name.number, 3U);
+  EXPECT_EQ(restored(newest), (Values{{0, "a"}, {1, "b"}, {2, "c"}}));
+  EXPECT_TRUE(intact.shares_packs_with(newest));
+  EXPECT_FALSE(skipped.shares_packs_with(newest));
+  EXPECT_FALSE(Pruning({{intact}}, newest, Erasure::all).is_orphan(packs[1].name));
+  EXPECT_FALSE(Pruning({{skipped}}, newest, Erasure::all).is_orphan(packs[1].name));
+  EXPECT_TRUE(Pruning({{newest}}, newest, Erasure::all).is_orphan(packs[1].name));
+}
+
 }  // namespace cairn::backup
