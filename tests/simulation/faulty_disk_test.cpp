@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The simulated disk's flipped bits, snapshots, hangs, slow flushes and lack of space.
+// The simulated disk's flipped bits, bad sectors, snapshots, hangs, slow flushes and lack of space.
 #include <gtest/gtest.h>
 
 #include "world/world.hpp"
@@ -42,6 +42,28 @@ TEST_F(FaultyDisk, keeps_a_flipped_bit_across_a_power_loss) {
   EXPECT_EQ(text_of("/a"), "acc");
   world_.crash("node");
   EXPECT_EQ(text_of("/a"), "acc");
+}
+
+TEST_F(FaultyDisk, corrupts_whole_sectors_for_good) {
+  constexpr std::size_t sector = world::Inode::sector;
+  const std::string intact(sector, 'x');
+  write("/a", intact + intact + intact + "end");
+  machine_.corrupt_sectors("/a", 1, 2, world::SectorFault::garbage);
+  machine_.corrupt_sectors("/a", 2 * sector, 9 * sector, world::SectorFault::zeroed);
+  world_.crash("node");
+  EXPECT_NE(text_of("/a").substr(0, sector), intact);
+  EXPECT_EQ(text_of("/a").substr(sector), intact + std::string(sector + 3, '\0'));
+}
+
+TEST(SimulatedFile, has_an_unreadable_sector_until_it_is_written) {
+  constexpr std::size_t sector = world::Inode::sector;
+  world::Inode inode;
+  inode.write(0, Bytes(3 * sector));
+  inode.unreadable.insert(1);
+  EXPECT_TRUE(inode.is_readable(0, sector) && inode.is_readable(2 * sector, sector));
+  EXPECT_FALSE(inode.is_readable(0, sector + 1) || inode.is_readable(2 * sector - 1, 2));
+  inode.write(sector, Bytes(sector));
+  EXPECT_TRUE(inode.is_readable(0, 3 * sector));
 }
 
 TEST_F(FaultyDisk, rolls_back_only_the_chosen_paths) {

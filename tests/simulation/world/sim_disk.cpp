@@ -109,6 +109,7 @@ class SimFile : public runtime::File {
     const Bytes& bytes = inode_->cached;
     if (offset >= bytes.size()) co_return std::size_t{0};
     const std::size_t count = std::min<std::uint64_t>(into.size(), bytes.size() - offset);
+    if (!inode_->is_readable(offset, count)) co_return fault();
     std::copy_n(bytes.begin() + static_cast<std::ptrdiff_t>(offset), count, into.begin());
     co_return count;
   }

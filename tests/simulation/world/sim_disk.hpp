@@ -24,6 +24,12 @@
 
 namespace cairn::world {
 
+/// An unreadable sector fails every read until it is written again.
+enum class SectorFault : std::uint8_t { zeroed, garbage, unreadable };
+
+const char* to_string(SectorFault fault);
+SectorFault draw_sector_fault(Random& random);
+
 /// A file's bytes: as the page cache has them, and as the platter is known to.
 struct Inode {
   static constexpr std::size_t sector = 512;
@@ -38,7 +44,8 @@ struct Inode {
   std::vector<Change> changes;
   std::uint64_t allocated = 0;
   WallTime modified;
-  std::set<std::uint64_t> flipped;  // positions that count as evicted from the page cache
+  std::set<std::uint64_t> flipped;     // positions that count as evicted from the page cache
+  std::set<std::uint64_t> unreadable;  // numbers of sectors
 
   void write(std::uint64_t offset, BytesView bytes);
   void truncate(std::uint64_t size);
@@ -51,6 +58,9 @@ struct Inode {
   /// What is left after power loss; becomes cached and durable.
   void lose_power(Random& random);
   void flip(std::uint64_t position, unsigned bit);
+  /// Changes a byte on the platter and in every copy of it.
+  void replace(std::uint64_t position, std::byte value);
+  bool is_readable(std::uint64_t offset, std::size_t size) const;
 
  private:
   void keep_some(Random& random, double kept);
@@ -115,6 +125,10 @@ class SimMachine {
   /// Inverts one bit of a file on the platter, also while a process runs. The next read sees it,
   /// and the modification time does not change. REQUIRES: the file has that position.
   void flip_bit(const std::string& path, std::uint64_t position, unsigned bit);
+  /// The same for the sectors of [from, to), as far as the file reaches.
+  void corrupt_sectors(const std::string& path, std::uint64_t from, std::uint64_t to,
+                       SectorFault fault);
+  bool has_unreadable_sector(const std::string& path) const;
   /// A crash-consistent copy, as a volume snapshot is. The disk itself does not change.
   DiskSnapshot snapshot();
   /// Rolls back the paths that `chosen` accepts. REQUIRES: nothing runs here.

@@ -7,17 +7,27 @@
 
 namespace cairn::world {
 
+const char* to_string(SectorFault fault) {
+  if (fault == SectorFault::zeroed) return "zeroed";
+  return fault == SectorFault::garbage ? "garbage" : "unreadable";
+}
+
+SectorFault draw_sector_fault(Random& random) { return static_cast<SectorFault>(random.below(3)); }
+
 void Inode::write(std::uint64_t offset, BytesView bytes) {
   if (bytes.empty()) return;
   const std::uint64_t end = offset + bytes.size();
   if (cached.size() < end) cached.resize(end);
   std::ranges::copy(bytes, cached.begin() + static_cast<std::ptrdiff_t>(offset));
   changes.push_back({offset, to_bytes(bytes)});
+  unreadable.erase(unreadable.lower_bound(offset / sector),
+                   unreadable.upper_bound((end - 1) / sector));
 }
 
 void Inode::truncate(std::uint64_t size) {
   cached.resize(size);
   allocated = size;
+  unreadable.erase(unreadable.lower_bound((size + sector - 1) / sector), unreadable.end());
   changes.push_back({size, {}});
 }
 
@@ -70,6 +80,22 @@ void Inode::flip(std::uint64_t position, unsigned bit) {
     }
   }
   flipped.insert(position);
+}
+
+void Inode::replace(std::uint64_t position, std::byte value) {
+  cached[position] = value;
+  if (position < durable.size()) durable[position] = value;
+  for (Change& change : changes) {
+    if (position >= change.at && position - change.at < change.bytes.size()) {
+      change.bytes[position - change.at] = value;
+    }
+  }
+  flipped.insert(position);
+}
+
+bool Inode::is_readable(std::uint64_t offset, std::size_t size) const {
+  const auto first = unreadable.lower_bound(offset / sector);
+  return size == 0 || first == unreadable.end() || *first * sector >= offset + size;
 }
 
 void Inode::keep_some(Random& random, double kept) {
@@ -223,6 +249,21 @@ void SimMachine::flip_bit(const std::string& path, std::uint64_t position, unsig
   const std::shared_ptr<Inode>& inode = names_.at(path).inode;
   ASSERT(inode && position < inode->cached.size(), "the bit is inside a file");
   inode->flip(position, bit);
+}
+
+void SimMachine::corrupt_sectors(const std::string& path, std::uint64_t from, std::uint64_t to,
+                                 SectorFault fault) {
+  Inode& inode = *names_.at(path).inode;
+  const std::uint64_t end = std::min<std::uint64_t>(
+      inode.cached.size(), (to + Inode::sector - 1) / Inode::sector * Inode::sector);
+  for (std::uint64_t at = from - from % Inode::sector; at < end; ++at) {
+    inode.replace(at, static_cast<std::byte>(fault == SectorFault::garbage ? random_() : 0));
+    if (fault == SectorFault::unreadable) inode.unreadable.insert(at / Inode::sector);
+  }
+}
+
+bool SimMachine::has_unreadable_sector(const std::string& path) const {
+  return !names_.at(path).inode->unreadable.empty();
 }
 
 DiskSnapshot SimMachine::snapshot() {
