@@ -5,6 +5,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <mutex>
 #include <optional>
 
 #include <fcntl.h>
@@ -291,8 +292,12 @@ Task<Result<>> SystemFile::write_back(std::uint64_t offset, std::uint64_t size) 
 /// On the pool. A file system may refuse O_DIRECT when it is set, or at the first write.
 int SystemFile::write_through(std::uint64_t offset, BytesView bytes) {
   if (direct_ == Direct::untried) {
+    writes_may_overlap_ = prepare_for_overlapping_writes(descriptor_);
     direct_ = ::fcntl(descriptor_, F_SETFL, O_DIRECT) == 0 ? Direct::on : Direct::off;
   }
+  static std::mutex one_at_a_time;
+  std::unique_lock turn(one_at_a_time, std::defer_lock);
+  if (!writes_may_overlap_) turn.lock();
   if (direct_ == Direct::on) {
     const int error = write_fully(descriptor_, offset, {&bytes, 1}, RWF_DSYNC);
     if (error == 0 && file_system() == FileSystem::other) return flush();

@@ -75,7 +75,8 @@ class SystemFile : public File {
   int descriptor_;
   int flushing_ = 0;  // flushes that run
   enum class Direct : unsigned char { untried, on, off } direct_ = Direct::untried;
-  bool has_nowait_ = true;  // until RWF_NOWAIT is rejected
+  bool writes_may_overlap_ = false;  // known once `direct_` is
+  bool has_nowait_ = true;           // until RWF_NOWAIT is rejected
   std::atomic<FileSystem> file_system_ = FileSystem::unidentified;
   FarBehind behind_;
   std::weak_ptr<RegionDescriptor> of_regions_;

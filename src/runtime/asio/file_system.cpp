@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "file_system.hpp"
 
+#include <linux/fs.h>
 #include <linux/magic.h>
+#include <sys/ioctl.h>
 #include <sys/vfs.h>
 
 namespace cairn::runtime::asio {
@@ -37,6 +39,21 @@ bool is_common_local_file_system(int descriptor) {
   if (::fstatfs(descriptor, &system) != 0) return false;
   const auto type = static_cast<std::uint32_t>(system.f_type);
   return type == EXT4_SUPER_MAGIC || type == xfs || type == BTRFS_SUPER_MAGIC;
+}
+
+bool prepare_for_overlapping_writes(int descriptor) {
+  struct statfs system{};
+  if (::fstatfs(descriptor, &system) != 0) return false;
+  if (static_cast<std::uint32_t>(system.f_type) != BTRFS_SUPER_MAGIC) return true;
+  int flags = 0;
+  if (::ioctl(descriptor, FS_IOC_GETFLAGS, &flags) != 0) return false;
+  if ((flags & FS_NOCOW_FL) != 0) return true;
+  // The file may have inherited a compression flag, which must be cleared in a separate call.
+  flags &= ~(FS_COMPR_FL | FS_NOCOMP_FL);
+  ::ioctl(descriptor, FS_IOC_SETFLAGS, &flags);
+  flags |= FS_NOCOW_FL;
+  ::ioctl(descriptor, FS_IOC_SETFLAGS, &flags);
+  return ::ioctl(descriptor, FS_IOC_GETFLAGS, &flags) == 0 && (flags & FS_NOCOW_FL) != 0;
 }
 
 }  // namespace cairn::runtime::asio

@@ -20,5 +20,9 @@ enum class FileSystem : std::uint8_t {
 FileSystem file_system_of(int descriptor);
 /// Whether it is ext4, XFS or Btrfs. It may block too.
 bool is_common_local_file_system(int descriptor);
+/// Btrfs can lose the checksum of a durable direct write that overlaps with another, and the block
+/// is then unreadable after a power loss. So this disables copy-on-write and checksums there, which
+/// works only for an empty file. Returns whether writes to the file may overlap. It may block too.
+bool prepare_for_overlapping_writes(int descriptor);
 
 }  // namespace cairn::runtime::asio
