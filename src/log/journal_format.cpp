@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::string_view journal_magic = "CAIRNJNL";
 constexpr std::uint32_t journal_version = 4, oldest_journal_version = 2;
-constexpr std::size_t checked_header_bytes = 36;
+constexpr std::size_t checked_header_bytes = 36, confirmed_header_bytes = 48;
 constexpr std::size_t fixed_entry_bytes = 49;
 constexpr int sequence_bits = 56;
 constexpr std::uint32_t largest_extent = std::uint32_t{1} << 28;
@@ -25,6 +25,12 @@ template <class T>
 T take_field(const std::byte*& at) {
   at += sizeof(T);
   return load_big_endian<T>(at - sizeof(T));
+}
+
+/// Whether the first `size` bytes are followed by their checksum.
+bool has_checksum(BytesView bytes, std::size_t size) {
+  return bytes.size() >= size + 4 &&
+         crc32c(bytes.first(size)) == load_big_endian<std::uint32_t>(bytes.data() + size);
 }
 
 std::optional<JournalRecord::Append> take_append(BytesView& rest) {
@@ -58,12 +64,12 @@ void encode_journal_header(const JournalHeader& header, MutableBytes slot) {
   put_field(at, header.salt);
   put_field(at, header.first_live);
   put_field(at, crc32c(slot.first(checked_header_bytes)));
+  put_field(at, header.confirmed);
+  put_field(at, crc32c(slot.first(confirmed_header_bytes)));
 }
 
 Result<JournalHeader> decode_journal_header(BytesView slot) {
-  if (slot.size() < checked_header_bytes + 4 || !as_text(slot).starts_with(journal_magic) ||
-      crc32c(slot.first(checked_header_bytes)) !=
-          load_big_endian<std::uint32_t>(slot.data() + checked_header_bytes)) {
+  if (!has_checksum(slot, checked_header_bytes) || !as_text(slot).starts_with(journal_magic)) {
     return fail(ErrorCode::corrupt_message, "the journal's header is corrupt");
   }
   const std::byte* at = slot.data() + journal_magic.size();
@@ -78,6 +84,9 @@ Result<JournalHeader> decode_journal_header(BytesView slot) {
   header.extent_bytes = take_field<std::uint32_t>(at);
   header.salt = take_field<std::uint64_t>(at);
   header.first_live = take_field<std::uint64_t>(at);
+  if (has_checksum(slot, confirmed_header_bytes)) {
+    header.confirmed = load_big_endian<std::uint64_t>(slot.data() + checked_header_bytes + 4);
+  }
   if (header.block_bytes < journal_record_header || header.extent_bytes < header.block_bytes ||
       header.extent_bytes > largest_extent) {
     return fail(ErrorCode::corrupt_message, "the journal's header has invalid sizes");
@@ -131,29 +140,25 @@ void JournalContinuity::add(const JournalRecord& record) {
 }
 
 std::optional<JournalContinuity::Gap> JournalContinuity::corrupt() const {
-  if (!first_gap_ || first_gap_->first > durable_) return std::nullopt;
-  return Gap{first_gap_->first, std::min(first_gap_->last, durable_)};
+  const Gap gap = first_gap_.value_or(Gap{next_, durable_});
+  if (gap.first > durable_) return std::nullopt;
+  return Gap{gap.first, std::min(gap.last, durable_)};
 }
 
-std::optional<std::uint64_t> peek_journal_sequence(BytesView bytes, std::uint64_t salt) {
-  if (bytes.size() < journal_record_header) return std::nullopt;
-  if (load_big_endian<std::uint64_t>(bytes.data() + 8) != salt) return std::nullopt;
-  return load_big_endian<std::uint64_t>(bytes.data() + 16) % (std::uint64_t{1} << sequence_bits);
-}
-
-std::size_t peek_journal_length(std::span<const std::byte, journal_record_header> header) {
-  return load_big_endian<std::uint32_t>(header.data() + 4);
+std::uint64_t peek_journal_salt(std::span<const std::byte, journal_record_header> header) {
+  return load_big_endian<std::uint64_t>(header.data() + 8);
 }
 
 std::optional<JournalRecord> decode_journal_record(BytesView bytes, std::uint64_t salt) {
-  const auto sequence = peek_journal_sequence(bytes, salt);
-  if (!sequence) return std::nullopt;
+  if (bytes.size() < journal_record_header) return std::nullopt;
+  if (peek_journal_salt(bytes.first<journal_record_header>()) != salt) return std::nullopt;
   const std::byte* at = bytes.data();
   const auto crc = take_field<std::uint32_t>(at);
   const std::size_t length = take_field<std::uint32_t>(at);
   if (length < journal_record_header || length > bytes.size()) return std::nullopt;
   if (crc32c(bytes.subspan(4, length - 4)) != crc && !MUTANT("J1")) return std::nullopt;
-  JournalRecord record{.sequence = *sequence,
+  const auto number = load_big_endian<std::uint64_t>(bytes.data() + 16);
+  JournalRecord record{.sequence = number % (std::uint64_t{1} << sequence_bits),
                        .overlap = std::to_integer<std::uint8_t>(bytes[16]),
                        .length = length,
                        .appends = {}};

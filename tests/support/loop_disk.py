@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A real ext4 or XFS on a device that can lose power, hang and flush slowly. loop_disk_server.py serves an image as one FUSE
-file, and a loop device mounts that file in a private mount namespace. The benchmarks use this module too, without pytest."""
+"""A real file system on a device that can lose power, hang, flush slowly and fail reads. loop_disk_server.py serves an image as one
+FUSE file, and a loop device mounts that file in a private mount namespace. The benchmarks use this module too, without pytest."""
 import contextlib
+import fcntl
 import functools
 import json
 import os
 import pathlib
 import random
 import shutil
+import struct
 import subprocess
 
 import mounts
@@ -16,9 +18,10 @@ from cairn_process import run
 SYSTEM_PYTHON = "/usr/bin/python3"  # it sees Debian's python3-pyfuse3
 SERVER = pathlib.Path(__file__).with_name("loop_disk_server.py")
 MIB = 1 << 20
+FIBMAP, BLOCK = 1, 4096
 SMALLEST_XFS = 320 * MIB
 # ext4 gets no reserve for root, and no initialization in the background.
-FORMAT_OPTIONS = {"ext4": ["-b", "4096", "-m", "0", "-E", "lazy_itable_init=0"], "xfs": []}
+FORMAT_OPTIONS = {"ext4": ["-b", "4096", "-m", "0", "-E", "lazy_itable_init=0"], "xfs": [], "btrfs": []}
 
 
 def mkfs(file_system):
@@ -80,6 +83,14 @@ class LoopDisk:
 
     def delay_flushes(self, seconds):
         self.call("delay_flushes", seconds)
+
+    def break_sector(self, path, offset):
+        """On ext4 or XFS: every read of the sector at this offset of the file fails."""
+        with open(path, "rb") as file:
+            [block] = struct.unpack("i", fcntl.ioctl(file, FIBMAP, struct.pack("i", offset // BLOCK)))
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        assert block, f"{path} has no block at {offset}"
+        self.call("break_sector", block * BLOCK + offset % BLOCK)
 
     def recover(self):
         self.call("recover")

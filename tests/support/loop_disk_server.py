@@ -7,6 +7,7 @@ Each input line is a JSON list of a method of Device and its arguments, and gets
 parent. The kernel then fails all I/O of the device, so a test that is killed leaves no process blocked on it."""
 import collections
 import contextlib
+import errno
 import json
 import os
 import random
@@ -32,6 +33,7 @@ class Device(pyfuse3.Operations):
         super().__init__()
         self.image = os.open(image, os.O_RDWR)
         self.unflushed = []
+        self.unreadable = set()  # offsets of sectors
         self.flush_seconds = 0
         self.responding = trio.Event()
         self.responding.set()
@@ -44,6 +46,9 @@ class Device(pyfuse3.Operations):
 
     async def delay_flushes(self, seconds):
         self.flush_seconds = seconds
+
+    async def break_sector(self, offset):
+        self.unreadable.add(offset)
 
     async def recover(self):
         self.flush_seconds = 0
@@ -90,6 +95,8 @@ class Device(pyfuse3.Operations):
 
     async def read(self, fh, offset, size):
         await self.responding.wait()
+        if any(offset <= sector < offset + size for sector in self.unreadable):
+            raise pyfuse3.FUSEError(errno.EIO)
         return os.pread(self.image, size, offset)
 
     async def write(self, fh, offset, data):

@@ -2,7 +2,8 @@
 // The bytes of a write-ahead journal (STORAGE.md, storage format 2). Integers are big-endian.
 //
 //   file    two copies of the header, 4096 bytes each; then extents of equal size
-//   header  "CAIRNJNL", version:4, block size:4, extent size:4, salt:8, first live record:8, CRC:4
+//   header  "CAIRNJNL", version:4, block size:4, extent size:4, salt:8, first live record:8, CRC:4,
+//           last confirmed record:8, CRC:4
 //   extent  records, each padded to whole blocks; then zeros, or records of an earlier use
 //   record  CRC:4, length:4, salt:8, overlap:1, sequence number:7, entries
 //   entry   topic ID:16, partition:4, segment:8, position:8, size and CRC of the batch before:8,
@@ -11,7 +12,8 @@
 // An entry without batches is a release: a replay skips the partition's earlier entries for
 // segments below its `segment`. The overlap counts the records directly before this one that were
 // not durable when its write began. Versions 2 and 3 of the header are read too: their overlap is
-// always 0, and version 2 has no releases.
+// always 0, and version 2 has no releases. Releases before 0.5.0 ignore the header's last two
+// fields, and leave them zero.
 // The random salt keeps record data in an old extent from passing for a record. Pure functions.
 #pragma once
 
@@ -44,6 +46,7 @@ struct JournalHeader {
   std::uint32_t extent_bytes = 0;
   std::uint64_t salt = 0;
   std::uint64_t first_live = 0;  // records before it are in flushed segments, and never replayed
+  std::uint64_t confirmed = 0;   // it and all earlier records have been durable; 0: unknown
 };
 
 /// Fills the front of a zeroed slot.
@@ -108,7 +111,7 @@ struct JournalRecord {
 };
 
 /// Tells corruption from the holes that a power loss leaves among writes in flight. A missing
-/// record is corrupt if a later one shows that it had been durable.
+/// record is corrupt if the header or a later record shows that it had been durable.
 class JournalContinuity {
  public:
   struct Gap {
@@ -117,24 +120,22 @@ class JournalContinuity {
     bool operator==(const Gap&) const = default;
   };
 
-  explicit JournalContinuity(std::uint64_t first_live) : next_(first_live) {}
+  explicit JournalContinuity(std::uint64_t first_live, std::uint64_t confirmed = 0)
+      : next_(first_live), durable_(confirmed) {}
 
-  /// REQUIRES: the sequence number is at least next().
+  /// REQUIRES: the sequence number rises from call to call, and is live.
   void add(const JournalRecord& record);
-  std::uint64_t next() const { return next_; }
   /// The first records that are missing although they had been durable.
   std::optional<Gap> corrupt() const;
 
  private:
   std::uint64_t next_;
-  std::uint64_t durable_ = 0;  // with all earlier records
+  std::uint64_t durable_;  // with all earlier records
   std::optional<Gap> first_gap_;
 };
 
-/// The sequence number of the record at the front of `bytes`, without checking the rest of it.
-std::optional<std::uint64_t> peek_journal_sequence(BytesView bytes, std::uint64_t salt);
-/// The length in that record's header, which is not checked either.
-std::size_t peek_journal_length(std::span<const std::byte, journal_record_header> header);
+/// The salt in a record's header, which is not checked.
+std::uint64_t peek_journal_salt(std::span<const std::byte, journal_record_header> header);
 /// Empty unless a whole record with a valid checksum is at the front of `bytes`.
 std::optional<JournalRecord> decode_journal_record(BytesView bytes, std::uint64_t salt);
 

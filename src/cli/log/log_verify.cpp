@@ -76,6 +76,9 @@ Task<> check_quorum_state(runtime::Disk& disk, std::string directory,
   const std::string file =
       directory + "/__cluster_metadata-0/" + std::string(raft::quorum_state_file);
   const auto content = co_await runtime::read_file(disk, file);
+  if (!content && !runtime::is_not_found(content.error())) {
+    found.findings.push_back({file, Severity::damage, content.error().why});
+  }
   if (!content) co_return;
   const auto state = raft::decode_quorum_state(as_text(*content));
   if (!state) found.findings.push_back({file, Severity::damage, state.error().why});
@@ -164,7 +167,10 @@ Task<Result<storage::Repairs>> repair_one(storage::Environment& environment, Pat
   for (const auto& journal : journals) {
     std::string end = "journal deleted";
     if (!journal.kept_as.empty()) end = "journal kept as " + journal.kept_as;
-    if (!journal.damage.empty()) end = "journal kept as .damaged, because " + journal.damage;
+    if (!journal.damage.empty()) {
+      end = "journal kept as .damaged, because " + journal.damage +
+            "; acknowledged records may be missing, so every log marks a loss";
+    }
     repairs.lines.insert(repairs.lines.begin(),
                          fmt::format("{}: {} batches restored from the journal; {}", journal.file,
                                      journal.missing, end));

@@ -167,9 +167,15 @@ runtime::Task<Result<>> DirectoryRoot::replay_journal(ReplayMode mode) {
           one.kept_as);
     } else if (!one.damage.empty()) {
       journal_corrupt_ = true;
-      logging::error("the journal is corrupt, and acknowledged records may be missing: file={}: {}",
-                     one.file, one.damage);
+      logging::error(
+          "the journal is corrupt, and acknowledged records may be missing: file={}: {}; replayed "
+          "its intact records (batches={} restored={}) and kept it as {}",
+          one.file, one.damage, one.batches, one.missing, one.kept_as);
     } else {
+      if (one.lacks_header_copy) {
+        logging::warn("one copy of the journal's header is corrupt; check the disk: file={}",
+                      one.file);
+      }
       logging::info("replayed the journal: file={} batches={} restored={}", one.file, one.batches,
                     one.missing);
     }

@@ -153,7 +153,7 @@ runtime::Task<> Journal::write_first_pending() {
   const auto overlap = static_cast<std::uint8_t>(progress_.written.overlap_of(record.sequence));
   log::seal_journal_record(record.buffer.bytes().first(record.length), file->salt(),
                            record.sequence, overlap);
-  if (overlap > 0 && !std::exchange(activity_.confirming, true)) tasks_.spawn(confirm_when_idle());
+  if (!std::exchange(activity_.confirming, true)) tasks_.spawn(confirm_when_idle());
   const Instant began = environment_.clock.now();
   const Result<> written = co_await file->write(record.offset, record.buffer.bytes());
   environment_.note_flush(began);
@@ -176,13 +176,16 @@ runtime::Task<> Journal::write_first_pending() {
     spare_.push_back(std::move(record.buffer));
 }
 
-/// A replay takes a missing record for corrupt only if a later one shows that it was durable. After
-/// overlapping writes, an empty record shows that for all of them.
+/// A replay cannot tell corrupt last records from writes that a power loss has interrupted, unless
+/// the header shows that they were durable.
 runtime::Task<> Journal::confirm_when_idle() {
   for (std::uint64_t seen = 0; is_open();) {
     if (std::exchange(seen, progress_.last) == progress_.last && progress_.durable() == seen) {
-      if (progress_.released < seen && begin_record(0)) start_writer();
-      break;
+      if (progress_.released == seen) break;
+      const std::shared_ptr<JournalFile> file = file_;
+      const Result<> confirmed = co_await file->confirm(seen);
+      if (!confirmed && file == file_) note_write_failure(confirmed.error());
+      if (progress_.last == seen) break;
     }
     if (!co_await environment_.clock.sleep_for(idle_before_confirmation)) break;
   }

@@ -13,11 +13,15 @@ runtime::Task<Result<std::shared_ptr<JournalFile>>> JournalFile::create(Environm
   runtime::Disk& disk = environment.disk;
   const std::string unfinished = path + ".tmp";
   CO_TRY(auto opened, co_await disk.open(unfinished, runtime::OpenMode::create));
-  auto file = std::make_shared<JournalFile>(std::move(opened), header);
-  CO_TRY(co_await file->set_first_live(header.first_live));
+  {
+    JournalFile file(std::move(opened), header);
+    CO_TRY(co_await file.write_header());
+  }
   CO_TRY(co_await disk.rename(unfinished, path));
   CO_TRY(co_await disk.sync_directory(runtime::parent_directory(path)));
-  co_return file;
+  // An error names the path by which the file was opened.
+  CO_TRY(auto renamed, co_await disk.open(std::move(path), runtime::OpenMode::write));
+  co_return std::make_shared<JournalFile>(std::move(renamed), header);
 }
 
 JournalFile::JournalFile(std::unique_ptr<runtime::File> file, log::JournalHeader header)
@@ -69,6 +73,18 @@ runtime::Task<> JournalFile::add_descriptor(runtime::Disk& disk, std::string pat
 
 runtime::Task<Result<>> JournalFile::set_first_live(std::uint64_t record) {
   header_.first_live = record;
+  co_return co_await write_header();
+}
+
+runtime::Task<Result<>> JournalFile::confirm(std::uint64_t record) {
+  header_.confirmed = record;
+  co_return co_await write_header();
+}
+
+/// Writes both copies in turn. A torn write leaves the other copy valid, and a copy that is
+/// corrupted later does not bring released records back.
+runtime::Task<Result<>> JournalFile::write_header() {
+  const auto turn = co_await header_turn_.begin();
   AlignedBuffer slot;
   log::encode_journal_header(header_, slot.extend_with_zeros(log::journal_header_slot));
   CO_TRY(co_await write(0, slot.bytes()));

@@ -35,9 +35,9 @@ class JournalFile {
   runtime::Task<> drain();
   /// Does nothing while another call runs. After a failure, it skips some calls.
   runtime::Task<> add_descriptor(runtime::Disk& disk, std::string path);
-  /// Writes both copies of the header in turn. A torn write leaves the other copy valid, and a copy
-  /// that is corrupted later does not bring released records back.
   runtime::Task<Result<>> set_first_live(std::uint64_t record);
+  /// States in the header that the records up to this one are durable.
+  runtime::Task<Result<>> confirm(std::uint64_t record);
 
  private:
   struct Descriptor {
@@ -46,12 +46,14 @@ class JournalFile {
   };
 
   Descriptor& next_descriptor();
+  runtime::Task<Result<>> write_header();
 
   std::deque<Descriptor> descriptors_;
   std::size_t queued_writes_ = 0;  // that found no idle descriptor
   bool is_opening_ = false;
   int calls_until_attempt_ = 0;
   log::JournalHeader header_;
+  runtime::Turn header_turn_;
   std::uint64_t size_ = log::journal_extents_start;
   Result<> broken_;  // after a failure no write succeeds, as its error may belong to another
 };

@@ -1,131 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <array>
-#include <map>
 #include <set>
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/storage/journal_replay.hpp>
 
+#include "journal_reader.hpp"
+#include "recovery/loss_marker.hpp"
 #include "recovery/set_aside.hpp"
 #include "segment_restorer.hpp"
 
 namespace cairn::storage {
 namespace {
 
-/// Offsets of extents by their first record.
-using LiveExtents = std::multimap<std::uint64_t, std::uint64_t>;
-
 bool is_journal(const runtime::DirectoryEntry& entry) {
   return !entry.is_directory && entry.name.starts_with(log::journal_prefix) &&
          !entry.name.contains('.');
 }
 
-/// The valid copy that has released more.
-runtime::Task<Result<log::JournalHeader>> read_journal_header(runtime::File& file) {
-  Bytes slots(log::journal_extents_start);
-  CO_TRY(co_await file.read_at(0, slots));
-  const auto first = log::decode_journal_header(slots);
-  const auto second = log::decode_journal_header(BytesView(slots).last(log::journal_header_slot));
-  if (code_of(second) == ErrorCode::unsupported_version) co_return second;
-  const bool takes_second = second && (!first || second->first_live > first->first_live);
-  co_return takes_second ? second : first;
+/// Orders the entries of all records.
+std::uint64_t number_of_entry(std::size_t record, std::size_t entry) {
+  return std::uint64_t{record} << 32 | entry;
 }
 
-/// A checkpoint releases whole extents, so the first record tells. The second one is consulted too,
-/// because a corrupt salt or number in the first must not hide all records of the extent.
-runtime::Task<Result<LiveExtents>> find_live_extents(runtime::File& file,
-                                                     log::JournalHeader header) {
-  CO_TRY(const std::uint64_t size, co_await file.size());
-  const std::uint64_t block = header.block_bytes;
-  LiveExtents extents;
-  for (std::uint64_t at = log::journal_extents_start; at < size; at += header.extent_bytes) {
-    std::uint64_t within = 0;
-    for (int record = 0; record < 2 && within < header.extent_bytes; ++record) {
-      std::array<std::byte, log::journal_record_header> front{};
-      CO_TRY(co_await file.read_at(at + within, front));
-      const auto sequence = log::peek_journal_sequence(front, header.salt);
-      if (sequence && *sequence >= header.first_live) {
-        extents.emplace(*sequence, at);
-        break;
-      }
-      within += (log::peek_journal_length(front) + block - 1) / block * block;
+runtime::Task<Result<log::JournalReleases>> read_releases(JournalReader& reader,
+                                                          const log::ReplayPlan& plan,
+                                                          std::size_t block) {
+  log::JournalReleases releases;
+  for (std::size_t i = 0; i < plan.records.size(); ++i) {
+    if (!plan.records[i].has_release || MUTANT("J5")) continue;
+    CO_TRY(const log::JournalRecord record, co_await reader.read(plan.records[i], block));
+    for (std::size_t j = 0; j < record.appends.size(); ++j) {
+      const log::JournalEntry& entry = record.appends[j].entry;
+      if (entry.is_release()) releases.add(number_of_entry(i, j), entry);
     }
   }
-  co_return extents;
+  co_return releases;
 }
 
-/// Reads the live records of one journal in order: once for their releases, and once to restore.
-class JournalReader {
- public:
-  JournalReader(runtime::File& file, SegmentRestorer& restorer, ReplayedJournal& outcome)
-      : file_(file), restorer_(restorer), outcome_(outcome) {}
+JournalState state_of(const log::JournalScan& scan, const log::ReplayPlan& plan) {
+  if (!scan.header) return JournalState::without_header;
+  return plan.damage.empty() ? JournalState::intact : JournalState::corrupt;
+}
 
-  runtime::Task<Result<>> run() {
-    const auto header = co_await read_journal_header(file_);
-    if (code_of(header) == ErrorCode::corrupt_message) {
-      outcome_.damage = header.error().why;
-      co_return Result<>();
-    }
-    CO_TRY(header_, header);
-    if (MUTANT("J5")) header_.first_live = 0;
-    CO_TRY(const auto extents, co_await find_live_extents(file_, header_));
-    Bytes extent(extents.empty() ? 0 : header_.extent_bytes);
-    for (const Pass pass : {Pass::releases, Pass::appends}) {
-      continuity_ = log::JournalContinuity(header_.first_live);
-      entries_ = 0;
-      for (const auto& [first_record, offset] : extents) {
-        CO_TRY(const std::size_t size, co_await file_.read_at(offset, extent));
-        // An extent is written whole before its first record, so no crash shortens it.
-        if (size < extent.size()) outcome_.damage = "the file was truncated";
-        CO_TRY(co_await apply(BytesView(extent).first(size), pass));
-      }
-    }
-    if (const auto gap = continuity_.corrupt(); gap && !MUTANT("J5")) {
-      outcome_.damage = fmt::format("records {} to {} are corrupt", gap->first, gap->last);
-    }
-    co_return Result<>();
-  }
-
- private:
-  enum class Pass : std::uint8_t { releases, appends };
-
-  /// Records behind a missing one are applied too. The restorer writes a batch only behind its
-  /// predecessor, so a log has no gap afterwards.
-  runtime::Task<Result<>> apply(BytesView extent, Pass pass) {
-    const std::size_t block = header_.block_bytes;
-    for (std::size_t at = 0; at < extent.size();) {
-      const bool is_live =
-          log::peek_journal_sequence(extent.subspan(at), header_.salt) >= continuity_.next();
-      const auto record =
-          is_live ? log::decode_journal_record(extent.subspan(at), header_.salt) : std::nullopt;
-      if (!record) {
-        at += block;
+runtime::Task<Result<>> replay_one(runtime::Disk& disk, SegmentRestorer& restorer,
+                                   ReplayedJournal& outcome) {
+  JournalReader reader(disk, outcome.file);
+  CO_TRY(const log::JournalScan scan, co_await reader.scan());
+  const log::ReplayPlan plan = log::plan_replay(scan);
+  outcome.damage = plan.damage;
+  outcome.lacks_header_copy = reader.lacks_header_copy();
+  CO_TRY(const auto releases, co_await read_releases(reader, plan, scan.block_bytes()));
+  for (std::size_t i = 0; i < plan.records.size(); ++i) {
+    CO_TRY(const auto record, co_await reader.read(plan.records[i], scan.block_bytes()));
+    for (std::size_t j = 0; j < record.appends.size(); ++j) {
+      const log::JournalRecord::Append& append = record.appends[j];
+      if (append.entry.is_release() || releases.covers(number_of_entry(i, j), append.entry)) {
         continue;
       }
-      continuity_.add(*record);
-      for (const auto& append : record->appends) {
-        const std::uint64_t number = ++entries_;
-        if (append.entry.is_release()) {
-          if (pass == Pass::releases && !MUTANT("J5")) releases_.add(number, append.entry);
-        } else if (pass == Pass::appends && !releases_.covers(number, append.entry)) {
-          CO_TRY(co_await restorer_.restore(append, outcome_));
-        }
-      }
-      at += (record->length + block - 1) / block * block;
+      CO_TRY(co_await restorer.restore(append, state_of(scan, plan), outcome));
     }
-    co_return Result<>();
   }
-
-  runtime::File& file_;
-  SegmentRestorer& restorer_;
-  ReplayedJournal& outcome_;
-  log::JournalHeader header_;
-  log::JournalReleases releases_;
-  log::JournalContinuity continuity_{0};
-  std::uint64_t entries_ = 0;  // so far in this pass
-};
+  co_return Result<>();
+}
 
 runtime::Task<Result<>> dispose_of(runtime::Disk& disk, ReplayedJournal& journal, ReplayMode mode) {
   if (mode == ReplayMode::discard) {
@@ -143,8 +81,8 @@ runtime::Task<Result<>> overwrite_durably(runtime::File& file, std::uint64_t at,
   co_return co_await file.sync();
 }
 
-/// A replay ignores the copy until its first record has a header, which is written last and lies in
-/// one sector. It skips the records of a second, identical extent. So a crash here is harmless.
+/// A replay applies a record only once, so a crash here is harmless. Earlier releases ignore the
+/// copy until its first record has a header, which is therefore written last.
 runtime::Task<Result<>> copy_extent(runtime::File& file, std::uint64_t from, std::uint64_t to,
                                     std::size_t size) {
   constexpr std::size_t front = log::journal_record_header;
@@ -155,22 +93,26 @@ runtime::Task<Result<>> copy_extent(runtime::File& file, std::uint64_t from, std
   co_return co_await overwrite_durably(file, to, BytesView(extent).first(front));
 }
 
-/// Moves the last live extents into unused ones, which takes no space, and truncates the file.
+/// Moves the last live extents into unused ones, which takes no space, and truncates the file. A
+/// corrupt journal stays as it is, because any of its extents may have held live records.
 runtime::Task<Result<>> trim_journal(runtime::Disk& disk, std::string path) {
-  CO_TRY(const auto file, co_await disk.open(std::move(path), runtime::OpenMode::write));
-  const auto header = co_await read_journal_header(*file);
-  if (!header) co_return Result<>();  // the replay reports it
-  CO_TRY(const auto extents, co_await find_live_extents(*file, *header));
+  JournalReader reader(disk, path);
+  CO_TRY(const log::JournalScan scan, co_await reader.scan());
+  const log::ReplayPlan plan = log::plan_replay(scan);
+  if (!scan.header || !plan.damage.empty()) co_return Result<>();
+  const std::uint32_t extent_bytes = scan.header->extent_bytes;
   std::set<std::uint64_t> live;
-  for (const auto& [first_record, offset] : extents) live.insert(offset);
+  for (const log::FoundRecord& record : plan.records) {
+    live.insert(record.offset - (record.offset - log::journal_extents_start) % extent_bytes);
+  }
+  CO_TRY(const auto file, co_await disk.open(std::move(path), runtime::OpenMode::write));
   std::uint64_t end = log::journal_extents_start;
-  for (; !live.empty(); end += header->extent_bytes) {
+  for (; !live.empty(); end += extent_bytes) {
     if (live.erase(end) > 0) continue;
     const std::uint64_t last = live.extract(std::prev(live.end())).value();
-    CO_TRY(co_await copy_extent(*file, last, end, header->extent_bytes));
+    CO_TRY(co_await copy_extent(*file, last, end, extent_bytes));
   }
-  CO_TRY(const std::uint64_t size, co_await file->size());
-  if (end >= size) co_return Result<>();
+  if (end >= scan.size) co_return Result<>();
   CO_TRY(co_await file->truncate(end));
   co_return co_await file->sync();
 }
@@ -193,13 +135,16 @@ runtime::Task<Result<std::vector<ReplayedJournal>>> replay_journals(runtime::Dis
     if (!is_journal(entry)) continue;
     journals.push_back({.file = path});
     if (mode == ReplayMode::discard) continue;
-    CO_TRY(const auto file, co_await disk.open(path, runtime::OpenMode::read));
-    JournalReader reader(*file, restorer, journals.back());
-    CO_TRY(co_await reader.run());
+    CO_TRY(co_await replay_one(disk, restorer, journals.back()));
   }
   if (mode == ReplayMode::inspect) co_return journals;
   if (!journals.empty()) {
     CO_TRY(co_await restorer.flush(lock));
+    // No later start reads a renamed journal, so the markers must be durable first.
+    const auto is_corrupt = [](const ReplayedJournal& one) { return !one.damage.empty(); };
+    if (std::ranges::any_of(journals, is_corrupt) && !MUTANT("J23")) {
+      CO_TRY(co_await mark_loss_in_all_logs(disk, directory));
+    }
     for (ReplayedJournal& journal : journals) {
       CO_TRY(co_await dispose_of(disk, journal, mode));
     }

@@ -30,9 +30,14 @@ std::string directory_name_of(const log::JournalEntry& entry) {
 }  // namespace
 
 runtime::Task<Result<>> SegmentRestorer::restore(const log::JournalRecord::Append& append,
-                                                 ReplayedJournal& counts) {
+                                                 JournalState state, ReplayedJournal& counts) {
   CO_TRY(runtime::File* const file, co_await segment_of(append.entry));
   if (file == nullptr) co_return Result<>();
+  // A released entry of an earlier segment would undo its compaction.
+  if (state == JournalState::without_header && !MUTANT("J24")) {
+    CO_TRY(const bool is_last, co_await is_in_last_segment(append.entry));
+    if (!is_last) co_return Result<>();
+  }
   std::uint64_t at = append.entry.position;
   bool is_anchored = at == 0 || !writes_;
   record::BatchIterator batches(append.batches);
@@ -42,7 +47,7 @@ runtime::Task<Result<>> SegmentRestorer::restore(const log::JournalRecord::Appen
     CO_TRY(const BytesView present, co_await read(*file, at, bytes.size()));
     if (!std::ranges::equal(present, bytes)) {
       if (!is_anchored) {
-        CO_TRY(is_anchored, co_await has_anchor(*file, append.entry));
+        CO_TRY(is_anchored, co_await may_write(*file, append.entry, state));
       }
       CO_TRY(const bool is_taken, co_await has_other_batch(*file, at, batch->crc()));
       if (!is_anchored || is_taken) co_return Result<>();
@@ -58,13 +63,59 @@ runtime::Task<Result<>> SegmentRestorer::restore(const log::JournalRecord::Appen
   co_return Result<>();
 }
 
+/// Entries that follow a corrupt one are written after a gap. Recovery truncates the log there and
+/// saves them in a file, and `cairn log repair --batches-only` keeps them in the log.
+runtime::Task<Result<bool>> SegmentRestorer::may_write(runtime::File& file,
+                                                       const log::JournalEntry& entry,
+                                                       JournalState state) {
+  CO_TRY(const bool is_anchored, co_await has_anchor(file, entry));
+  if (is_anchored || state == JournalState::intact) co_return is_anchored;
+  if (!topic_ids_[folder_of(entry)]) co_return false;
+  CO_TRY(const bool is_last, co_await is_in_last_segment(entry));
+  if (!is_last) co_return false;
+  const std::uint64_t least_gap =
+      std::min<std::uint64_t>(entry.position, record::batch_header_size);
+  co_return co_await is_unwritten_from(file, entry.position - least_gap);
+}
+
+/// A power loss can keep the size of a file without its last bytes, which are then zeros.
+runtime::Task<Result<bool>> SegmentRestorer::is_unwritten_from(runtime::File& file,
+                                                               std::uint64_t at) {
+  constexpr std::size_t piece = std::size_t{64} << 10;
+  for (;; at += piece) {
+    CO_TRY(const BytesView bytes, co_await read(file, at, piece));
+    if (std::ranges::any_of(bytes, [](std::byte one) { return one != std::byte{0}; }))
+      co_return false;
+    if (bytes.size() < piece) co_return true;
+  }
+}
+
+runtime::Task<Result<bool>> SegmentRestorer::is_in_last_segment(const log::JournalEntry& entry) {
+  const std::string folder = folder_of(entry);
+  const auto [last, is_new] = last_segments_.try_emplace(folder, no_offset);
+  if (is_new) {
+    CO_TRY(const auto names, co_await disk_.list(folder));
+    for (const runtime::DirectoryEntry& name : names) {
+      const auto file = log::parse_file_name(name.name);
+      if (!file || file->kind != log::FileKind::segment) continue;
+      CO_TRY(const runtime::FileStatus status, co_await disk_.stat(folder + "/" + name.name));
+      if (status.size > 0) last->second = std::max(last->second, file->offset);
+    }
+  }
+  co_return entry.segment >= last->second;
+}
+
+std::string SegmentRestorer::folder_of(const log::JournalEntry& entry) const {
+  return directory_ + "/" + directory_name_of(entry);
+}
+
 /// Null: retention or a deletion has removed it, or its name was never durable.
 runtime::Task<Result<runtime::File*>> SegmentRestorer::segment_of(const log::JournalEntry& entry) {
   if (entry.topic.contains('/')) co_return nullptr;
-  const std::string folder = directory_ + "/" + directory_name_of(entry) + "/";
+  const std::string folder = folder_of(entry);
   const auto [known, is_new] = topic_ids_.try_emplace(folder);
   if (is_new) {
-    std::string name = folder + std::string(log::file_names::partition_metadata);
+    std::string name = folder + "/" + std::string(log::file_names::partition_metadata);
     const auto content = co_await runtime::read_file(disk_, std::move(name));
     if (!content && !runtime::is_not_found(content.error())) {
       co_return std::unexpected(content.error());
@@ -72,8 +123,11 @@ runtime::Task<Result<runtime::File*>> SegmentRestorer::segment_of(const log::Jou
     const auto id = log::decode_partition_metadata(content ? BytesView(*content) : BytesView());
     if (id) known->second = *id;
   }
-  if (known->second != entry.topic_id) co_return nullptr;
-  const std::string path = folder + log::file_name(entry.segment, log::FileKind::segment);
+  // If the topic ID is unknown, only the batch before the entry can identify the log.
+  const bool may_match =
+      known->second ? known->second == entry.topic_id : entry.position > 0 && !MUTANT("J25");
+  if (!may_match) co_return nullptr;
+  const std::string path = folder + "/" + log::file_name(entry.segment, log::FileKind::segment);
   if (const auto found = open_.find(path); found != open_.end()) co_return found->second.get();
   if (open_.size() >= most_open_segments) open_.erase(std::prev(open_.end()));
   auto file =

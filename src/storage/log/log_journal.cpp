@@ -113,7 +113,10 @@ runtime::Task<Result<>> LogJournal::release() {
 
 void LogJournal::release_unflushed() {
   if (use_.last_submission == 0) return;
-  if (!log_.health().journal->is_released(use_.last_submission)) add_release(log::all_segments);
+  // Also after a checkpoint, because a replay may find the entries without the journal's header.
+  if (!MUTANT("J26") || !log_.health().journal->is_released(use_.last_submission)) {
+    add_release(log::all_segments);
+  }
   use_.last_submission = use_.last_submission_of_rolled = 0;
   use_.earlier.clear();
   ++releases_;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "loss_marker.hpp"
 
+#include <unordered_map>
+
+#include <cairn/log/checkpoint.hpp>
 #include <cairn/log/names.hpp>
 
 #include "set_aside.hpp"
@@ -33,6 +36,35 @@ runtime::Task<Result<>> write_loss_marker(runtime::Disk& disk, std::string direc
   std::string name = directory + "/" + loss_marker_name(high_watermark);
   CO_TRY(co_await runtime::write_file(disk, std::move(name), Bytes(), runtime::Durability::synced));
   co_return co_await disk.sync_directory(std::move(directory));
+}
+
+runtime::Task<Result<>> mark_loss_in_all_logs(runtime::Disk& disk, std::string log_directory) {
+  std::string checkpoint =
+      fmt::format("{}/{}", log_directory, log::file_name(log::Checkpoint::high_watermark));
+  const auto content = co_await runtime::read_file(disk, std::move(checkpoint));
+  std::unordered_map<TopicPartition, Offset> known;
+  if (const auto lines = log::decode_offset_checkpoint(content.value_or(Bytes()))) {
+    for (const log::PartitionOffset& line : *lines) known[line.partition] = line.offset;
+  }
+  CO_TRY(const auto entries, co_await disk.list(log_directory));
+  std::vector<std::string> marked;
+  for (const runtime::DirectoryEntry& entry : entries) {
+    if (!entry.is_directory || entry.name == log::metadata_log_directory) continue;
+    const auto name = log::parse_directory_name(entry.name);
+    if (!name || name->state != log::DirectoryState::live) continue;
+    const Offset high_watermark = known.try_emplace(name->partition, 0).first->second;
+    std::string folder = log_directory + "/" + entry.name;
+    std::string marker = folder + "/" + loss_marker_name(high_watermark);
+    const auto created = co_await disk.open(std::move(marker), runtime::OpenMode::create);
+    if (!created && !runtime::is_no_space(created.error()))
+      co_return std::unexpected(created.error());
+    if (created) marked.push_back(std::move(folder));
+  }
+  // In this order, the file system commits all markers with the first flush.
+  for (const std::string& folder : marked) {
+    CO_TRY(co_await disk.sync_directory(folder));
+  }
+  co_return Result<>();
 }
 
 runtime::Task<Result<std::vector<std::string>>> save_discarded_files(runtime::Disk& disk,

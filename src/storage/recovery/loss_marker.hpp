@@ -28,6 +28,8 @@ bool is_discarded_file(std::string_view name);
 /// The marker survives a crash on return.
 runtime::Task<Result<>> write_loss_marker(runtime::Disk& disk, std::string directory,
                                           Offset high_watermark);
+/// Writes a marker into every partition of a log directory, as far as the disk has space.
+runtime::Task<Result<>> mark_loss_in_all_logs(runtime::Disk& disk, std::string log_directory);
 /// Renames the discarded files to *.damaged, which are never deleted. Returns the new paths.
 runtime::Task<Result<std::vector<std::string>>> save_discarded_files(runtime::Disk& disk,
                                                                      std::string directory);

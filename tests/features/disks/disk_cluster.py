@@ -19,7 +19,7 @@ from steady_clients import JAVA, LIBRDKAFKA, SteadyConsumer, SteadyProducer
 from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import Client, in_time, record_batch, records
 
-PLAIN, EXT4, XFS = "plain", "ext4", "xfs"
+PLAIN, EXT4, XFS, BTRFS = "plain", "ext4", "xfs", "btrfs"
 TOPIC, PARTITIONS = "orders", 6
 # With these, neither a timeout of the producer nor a leader's check of its followers ends a wait for a failover.
 NO_CLIENT_TIMEOUTS = {"request.timeout.ms": 900_000, "delivery.timeout.ms": 1_800_000}
@@ -272,8 +272,8 @@ def await_writes(producer, count=1):
 
 @contextlib.contextmanager
 def disk_cluster(storage=None, size=3, disk_bytes=SMALLEST_XFS, start=True, **settings):
-    """`storage` is EXT4, XFS, PLAIN, or None for directories without a `disk`."""
-    if storage in (EXT4, XFS) and (why := why_unavailable(storage)):
+    """`storage` is EXT4, XFS, BTRFS, PLAIN, or None for directories without a `disk`."""
+    if storage in (EXT4, XFS, BTRFS) and (why := why_unavailable(storage)):
         skip(why)
     with temporary_folder() as folder, contextlib.ExitStack() as disks, DiskCluster(folder, size, **settings) as cluster:
         for node in cluster.nodes:
