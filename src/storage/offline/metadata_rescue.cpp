@@ -25,11 +25,17 @@ constexpr std::int16_t kraft_version = 1;  // the voter set is stored in the log
 
 /// Adds what the log's leader epochs show. They are absent if it was never written to.
 Task<> read_epochs_of(runtime::Disk& disk, std::string directory,
-                      metadata::PartitionOnDisk& partition) {
+                      metadata::PartitionOnDisk& partition, std::vector<std::string>& lines) {
   const std::string name = directory + "/" + std::string(log::file_names::leader_epochs);
   const auto file = co_await runtime::read_file(disk, name);
   const auto epochs = file ? log::decode_epoch_checkpoint(*file)
                            : Result<std::vector<log::EpochEntry>>(std::unexpected(file.error()));
+  if (!epochs && !runtime::is_not_found(epochs.error())) {
+    lines.push_back(fmt::format(
+        "{}: is corrupt or unreadable, so it cannot show whether the topic is tiered; if it is, "
+        "name it with --tiered",
+        name));
+  }
   if (!epochs || epochs->empty()) co_return;
   partition.last_epoch = epochs->back().epoch;
   const auto entries = co_await disk.list(directory);
@@ -108,7 +114,7 @@ Task<Result<std::vector<metadata::PartitionOnDisk>>> find_partitions(
         continue;
       }
       found.push_back({name->partition, *id, directory.meta.directory_id.value_or(DirectoryId{})});
-      co_await read_epochs_of(environment.disk, path, found.back());
+      co_await read_epochs_of(environment.disk, path, found.back(), lines);
     }
   }
   co_return found;

@@ -11,6 +11,8 @@
 #include <cairn/runtime/disk.hpp>
 #include <cairn/storage/metadata_rescue.hpp>
 
+#include "recovery/faulty_file.hpp"
+
 namespace cairn::storage {
 
 using runtime::Task;
@@ -106,6 +108,16 @@ void take_segment(BytesView file, Offset base, Salvager& salvager) {
   }
 }
 
+/// Unreadable blocks become zeros, so that the batches around them are salvaged.
+Task<Result<Bytes>> read_segment(runtime::Disk& disk, std::string path, Salvager& salvager) {
+  FaultyFile file(disk, std::move(path));
+  CO_TRY(const std::uint64_t size, co_await file.open());
+  Bytes content(size);
+  CO_TRY(const std::uint64_t unreadable, co_await file.read(0, content, log::smallest_sector));
+  if (unreadable > 0) salvager.note_damage();
+  co_return content;
+}
+
 Task<> begin_with_snapshot(runtime::Disk& disk, const std::string& directory,
                            std::vector<raft::SnapshotId> ids, Salvager& salvager) {
   std::ranges::sort(ids, std::greater());
@@ -147,7 +159,7 @@ Task<Result<SalvagedMetadata>> salvage_metadata(Environment& environment, std::s
   std::ranges::sort(segments);
   for (const Offset base : segments) {
     const std::string name = directory + "/" + log::file_name(base, log::FileKind::segment);
-    const auto file = co_await runtime::read_file(disk, name);
+    const auto file = co_await read_segment(disk, name, salvager);
     if (file) {
       take_segment(*file, base, salvager);
     } else {

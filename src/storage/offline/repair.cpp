@@ -5,12 +5,14 @@
 #include <limits>
 #include <map>
 
+#include <cairn/base/mutant.hpp>
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/record/builder.hpp>
 #include <cairn/storage/partition_log.hpp>
 #include <cairn/storage/verify.hpp>
 
+#include "recovery/loss_marker.hpp"
 #include "recovery/set_aside.hpp"
 
 namespace cairn::storage {
@@ -50,8 +52,10 @@ struct Repairer {
   runtime::Task<Result<>> recover(const PartitionFindings& found, Offset log_start);
   runtime::Task<Result<>> partition(const PartitionFindings& found, Offset log_start);
   runtime::Task<Result<>> beside(std::string directory, Offsets ends, bool incomplete);
-  runtime::Task<Result<>> checkpoint(std::string file, const Offsets& ends);
-  runtime::Task<Result<>> set_aside(std::string file);
+  runtime::Task<Result<>> checkpoint(std::string directory, log::Checkpoint kind,
+                                     const Offsets& ends);
+  runtime::Task<Result<>> set_aside_unreadable(const PartitionFindings& found);
+  runtime::Task<Result<>> set_aside(std::string file, const char* cause = "is invalid");
 };
 
 /// What a snapshot of the metadata holds is not lost, and nothing behind it need go.
@@ -189,6 +193,21 @@ runtime::Task<Result<>> Repairer::remove_unfinished(const PartitionFindings& fou
   co_return Result<>();
 }
 
+/// Recovery rebuilds the files that derive from the segments, but fails if it cannot read one.
+runtime::Task<Result<>> Repairer::set_aside_unreadable(const PartitionFindings& found) {
+  for (const Finding& finding : found.findings) {
+    const std::string name = name_of(finding.file);
+    const auto file = log::parse_file_name(name);
+    const bool is_derived =
+        file ? file->kind != FileKind::segment : name == log::file_names::leader_epochs;
+    if (!is_derived || finding.severity != Severity::damage) continue;
+    const auto content = co_await runtime::read_file(environment.disk, finding.file);
+    if (content || runtime::is_not_found(content.error())) continue;
+    CO_TRY(co_await set_aside(finding.file, "cannot be read"));
+  }
+  co_return Result<>();
+}
+
 runtime::Task<Result<>> Repairer::partition(const PartitionFindings& found, Offset log_start) {
   CO_TRY(co_await remove_unfinished(found));
   if (!found.damaged()) co_return Result<>();
@@ -206,6 +225,7 @@ runtime::Task<Result<>> Repairer::partition(const PartitionFindings& found, Offs
     give_up({found.directory, Severity::damage, "some of its data cannot be read from disk"});
     co_return Result<>();
   }
+  CO_TRY(co_await set_aside_unreadable(found));
   for (const Offset base : found.bases) {
     std::vector<Loss> losses = losses_in(found, base, options.extent);
     if (losses.empty()) continue;
@@ -230,7 +250,7 @@ runtime::Task<Result<>> Repairer::partition(const PartitionFindings& found, Offs
 runtime::Task<Result<>> Repairer::beside(std::string directory, Offsets ends, bool incomplete) {
   std::erase_if(ends, [](const auto& end) { return end.second == no_offset; });
   for (const log::Checkpoint kind : log::checkpoints) {
-    CO_TRY(co_await checkpoint(directory + "/" + std::string(log::file_name(kind)), ends));
+    CO_TRY(co_await checkpoint(directory, kind, ends));
   }
   const std::string marker = directory + "/" + std::string(log::file_names::clean_shutdown);
   CO_TRY(const runtime::FileStatus marked, co_await environment.disk.stat(marker));
@@ -241,11 +261,14 @@ runtime::Task<Result<>> Repairer::beside(std::string directory, Offsets ends, bo
   co_return co_await environment.disk.sync_directory(directory);
 }
 
-/// A void one is set aside: a start does better without. Entries beyond their logs' ends are
-/// brought back to them.
-runtime::Task<Result<>> Repairer::checkpoint(std::string file, const Offsets& ends) {
+/// An invalid or unreadable one is set aside: a start does better without. Entries beyond their
+/// logs' ends are brought back to them, and a loss marker takes their place as evidence.
+runtime::Task<Result<>> Repairer::checkpoint(std::string directory, log::Checkpoint kind,
+                                             const Offsets& ends) {
+  std::string file = directory + "/" + std::string(log::file_name(kind));
   const auto content = co_await runtime::read_file(environment.disk, file);
-  if (!content) co_return Result<>();
+  if (!content && runtime::is_not_found(content.error())) co_return Result<>();
+  if (!content) co_return co_await set_aside(std::move(file), "cannot be read");
   auto entries = log::decode_offset_checkpoint(*content);
   if (!entries) co_return co_await set_aside(std::move(file));
   bool changed = false;
@@ -254,6 +277,12 @@ runtime::Task<Result<>> Repairer::checkpoint(std::string file, const Offsets& en
     if (end == ends.end() || entry.offset <= end->second) continue;
     say(fmt::format("{}: offset {} of {} is lowered to {}, the log end offset", file, entry.offset,
                     entry.partition, end->second));
+    const bool was_committed = kind == log::Checkpoint::high_watermark;
+    if (acts() && (was_committed || kind == log::Checkpoint::recovery_point) && !MUTANT("D15")) {
+      std::string folder = directory + "/" + end->first;
+      const Offset known = was_committed ? entry.offset : Offset(0);
+      CO_TRY(co_await write_loss_marker(environment.disk, std::move(folder), known));
+    }
     entry.offset = end->second;
     changed = lowered = true;
   }
@@ -262,9 +291,9 @@ runtime::Task<Result<>> Repairer::checkpoint(std::string file, const Offsets& en
   co_return co_await runtime::replace_file(environment.disk, std::move(file), std::move(fresh));
 }
 
-runtime::Task<Result<>> Repairer::set_aside(std::string file) {
+runtime::Task<Result<>> Repairer::set_aside(std::string file, const char* cause) {
   CO_TRY(std::string kept, co_await name_for_whole(environment.disk, file));
-  say(fmt::format("{}: is invalid; renamed to {}; the node can start without it", file, kept));
+  say(fmt::format("{}: {}; renamed to {}; the node can start without it", file, cause, kept));
   if (!acts()) co_return Result<>();
   co_return co_await environment.disk.rename(std::move(file), std::move(kept));
 }

@@ -58,8 +58,9 @@ class LogRecovery {
   runtime::Task<Result<>> restore_times(std::shared_ptr<Segment> segment, std::uint64_t end);
   runtime::Task<Result<>> cut(std::shared_ptr<Segment> segment, std::uint64_t position,
                               log::ScanFault fault);
-  runtime::Task<Result<bool>> was_flushed(std::shared_ptr<runtime::File> file, std::uint64_t from,
-                                          std::uint64_t sound, std::uint64_t end);
+  runtime::Task<Result<bool>> was_flushed(std::shared_ptr<runtime::File> file,
+                                          const Segment& segment, std::uint64_t from,
+                                          std::uint64_t sound);
   runtime::Task<Result<>> keep_cut_off(std::string file, std::uint64_t position);
   void note_epoch(const record::BatchView& batch);
   runtime::Task<Result<>> yield_or_give_up();

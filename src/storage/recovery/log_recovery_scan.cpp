@@ -267,7 +267,7 @@ runtime::Task<Result<>> LogRecovery::cut(std::shared_ptr<Segment> segment, std::
   const ScanFrom before{segment->base_offset, next_offset_};
   CO_TRY(const std::uint64_t sound,
          co_await find_sound_batch(environment_, file, position, segment->size, before));
-  CO_TRY(const bool flushed, co_await was_flushed(file, position, sound, segment->size));
+  CO_TRY(const bool flushed, co_await was_flushed(file, *segment, position, sound));
   if (flushed && request_.loss != nullptr) {
     *request_.loss = fmt::format("{} is corrupt at byte {} (offset {}): {}", name, position,
                                  next_offset_, log::to_string(fault));
@@ -297,10 +297,15 @@ runtime::Task<Result<>> LogRecovery::cut(std::shared_ptr<Segment> segment, std::
 /// Whether a crash cannot explain the damage in [from, sound): it lies below what is known, or
 /// sound batches follow, and no write is missing there.
 runtime::Task<Result<bool>> LogRecovery::was_flushed(std::shared_ptr<runtime::File> file,
-                                                     std::uint64_t from, std::uint64_t sound,
-                                                     std::uint64_t end) {
+                                                     const Segment& segment, std::uint64_t from,
+                                                     std::uint64_t sound) {
   if (next_offset_ < known_end_) co_return true;
-  if (sound == end) co_return false;
+  if (sound == segment.size) co_return false;
+  // A zeroed sector looks like a missing write, and no checkpoint covers the metadata log.
+  if (counts_missing() && !MUTANT("D14")) {
+    CO_TRY(const bool is_old, co_await spans_several_flushes(environment_, file, segment, sound));
+    if (is_old) co_return true;
+  }
   // Some zeros belong there: the first bytes of an offset, and a batch's last one, which counts the
   // headers of a record.
   const int zeros = std::countl_zero(static_cast<std::uint64_t>(next_offset_.value())) / 8;

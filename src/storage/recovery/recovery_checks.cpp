@@ -130,6 +130,28 @@ runtime::Task<Result<CleanEnd>> read_clean_end(Environment& environment, const O
   co_return found;
 }
 
+runtime::Task<Result<bool>> spans_several_flushes(Environment& environment,
+                                                  std::shared_ptr<runtime::File> file,
+                                                  const Segment& segment, std::uint64_t position) {
+  constexpr std::int64_t longest_flush_ms = 60'000;
+  const ScanFrom before{segment.base_offset, segment.base_offset};
+  std::optional<std::int64_t> first;
+  while (position < segment.size) {
+    log::SegmentScan scan(segment.base_offset, segment.base_offset, no_epoch);
+    SegmentWalk walk(environment, file, segment.base_offset, position, segment.size);
+    walk.check_with(scan);
+    CO_TRY(auto batch, co_await walk.next_whole());
+    while (batch) {
+      if (!first) first = batch->max_timestamp();
+      if (batch->max_timestamp() - longest_flush_ms > *first) co_return true;
+      CO_TRY(batch, co_await walk.next_whole());
+    }
+    CO_TRY(position,
+           co_await find_sound_batch(environment, file, walk.position() + 1, segment.size, before));
+  }
+  co_return false;
+}
+
 bool needs_placement_check(const OpenLog& request, const ScannedBatch& scanned) {
   if (request.partition.topic == log::metadata_topic_name) return false;
   return scanned.batch.leader_epoch() > scanned.previous_epoch ||

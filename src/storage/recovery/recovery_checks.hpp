@@ -37,6 +37,12 @@ runtime::Task<Result<CleanEnd>> read_clean_end(Environment& environment, const O
                                                LogFiles& files, const log::EpochCache& epochs,
                                                Offset known_end);
 
+/// Whether the valid batches from `position` on were written over a longer time than one flush can
+/// cover. That holds only for a log that this node alone writes, and flushes at once.
+runtime::Task<Result<bool>> spans_several_flushes(Environment& environment,
+                                                  std::shared_ptr<runtime::File> file,
+                                                  const Segment& segment, std::uint64_t position);
+
 /// A batch that a scan has read, with what came before it.
 struct ScannedBatch {
   record::BatchView batch;
