@@ -15,7 +15,7 @@ add_executable(cairn_simulate simulate.cpp run.cpp plan.cpp node.cpp nemesis.cpp
   mutants.cpp quorum_cluster.cpp quorum_run.cpp cluster_run.cpp cluster_plan.cpp cluster_nemesis.cpp
   cluster_moves.cpp silence_run.cpp replica_probe.cpp replica_run.cpp replica_cluster.cpp replica_node.cpp
   transaction_run.cpp transaction_client.cpp transaction_workload.cpp transaction_checkers.cpp
-  ../unit/storage/cleaning_model.cpp journal_check.cpp kinds.cpp tapped_network.cpp
+  ../unit/storage/cleaning_model.cpp journal_check.cpp journal_damage.cpp kinds.cpp tapped_network.cpp
   group_run.cpp consumer_group_run.cpp share_group_run.cpp streams_group_run.cpp ownership_checker.cpp
   share_checkers.cpp canary.cpp disk_damage.cpp disk_nemesis.cpp disk_outages.cpp disk_trials.cpp
   balancer_probe.cpp sim_bucket.cpp tiered_scene.cpp

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/log/journal_format.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/record/batch.hpp>
@@ -55,7 +56,7 @@ std::optional<StoredFile> classify_file(std::string_view path) {
       path.ends_with("/.cairn_metadata_offset")) {
     return StoredFile::checkpoint;
   }
-  if (path.contains("/cairn-journal-") && !path.ends_with(".damaged")) return StoredFile::journal;
+  if (path.contains("/cairn-journal-") && !path.contains(".damaged")) return StoredFile::journal;
   if (path.ends_with("/meta.properties") || path.ends_with("/partition.metadata")) {
     return StoredFile::identity;
   }
@@ -74,8 +75,8 @@ std::optional<std::string> draw_file(Random& random, const world::SimMachine& ma
   return paths[random.below(paths.size())];
 }
 
-std::uint64_t flip_some_bit(Random& random, world::SimMachine& machine, const std::string& path,
-                            std::size_t limit) {
+std::string corrupt_somewhere(Random& random, world::SimMachine& machine, const std::string& path,
+                              std::size_t limit, DiskFailure failure) {
   const Bytes content = machine.content(path).value_or(Bytes());
   std::size_t used = std::min(content.size(), limit);
   while (used > 1 && content[used - 1] == std::byte{0}) --used;
@@ -85,8 +86,31 @@ std::uint64_t flip_some_bit(Random& random, world::SimMachine& machine, const st
          content[position] == std::byte{0}) {
     position = random.below(used);
   }
-  machine.flip_bit(path, position, static_cast<unsigned>(random.below(8)));
-  return position;
+  constexpr std::uint64_t sector = world::Inode::sector;
+  const std::uint64_t end = content.size() > limit ? limit / sector * sector : limit;
+  if (position >= end || random.chance(0.5)) {
+    machine.flip_bit(path, position, static_cast<unsigned>(random.below(8)));
+    return fmt::format("flip in {} at {}", path, position);
+  }
+  const bool is_journal = classify_file(path) == StoredFile::journal;
+  world::SectorFault fault = world::draw_sector_fault(random);
+  // Outside a journal, an unreadable sector fails the whole disk, and the run then replaces it.
+  const bool may_be_unreadable =
+      is_journal || (failure == DiskFailure::allowed && random.chance(0.5));
+  if (fault == world::SectorFault::unreadable && !may_be_unreadable)
+    fault = world::SectorFault::zeroed;
+  if (is_journal && random.chance(0.3)) position = random.below(3) * log::journal_header_slot;
+  const std::uint64_t sectors = random.chance(0.7) ? 1 : 1 + random.below(16);
+  const std::uint64_t to = std::min(end, position + 1 + (sectors - 1) * sector);
+  machine.corrupt_sectors(path, position, to, fault);
+  return fmt::format("{} sectors in {} from {} to {}", to_string(fault), path, position, to);
+}
+
+bool needs_new_disk(const world::SimMachine& machine) {
+  return std::ranges::any_of(machine.files_below("/"), [&](const std::string& path) {
+    const auto kind = classify_file(path);
+    return kind && kind != StoredFile::journal && machine.has_unreadable_sector(path);
+  });
 }
 
 Bytes segment_bytes(const world::SimMachine& machine, const std::string& directory) {

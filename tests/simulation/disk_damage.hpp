@@ -35,9 +35,14 @@ bool is_in_metadata_directory(std::string_view path);
 /// A file of this kind that is not empty.
 std::optional<std::string> draw_file(Random& random, const world::SimMachine& machine,
                                      StoredFile kind);
-/// Flips a bit in the first `limit` bytes, before the zeros at their end, and returns its position.
-std::uint64_t flip_some_bit(Random& random, world::SimMachine& machine, const std::string& path,
-                            std::size_t limit = SIZE_MAX);
+enum class DiskFailure : std::uint8_t { allowed, excluded };
+
+/// Flips a bit or corrupts sectors in the first `limit` bytes, before the zeros at their end.
+/// Describes what it did.
+std::string corrupt_somewhere(Random& random, world::SimMachine& machine, const std::string& path,
+                              std::size_t limit, DiskFailure failure);
+/// Whether a file other than a journal has an unreadable sector, at which its directory fails.
+bool needs_new_disk(const world::SimMachine& machine);
 
 /// The segments of a partition's directory, one after another.
 Bytes segment_bytes(const world::SimMachine& machine, const std::string& directory);

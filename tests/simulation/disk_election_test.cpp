@@ -94,7 +94,7 @@ TEST_F(DamagedReplica, with_a_corrupt_journal_does_not_lead_when_it_returns_firs
   Random& random = scene_->world.random();
   const auto journal = draw_file(random, machine(2), StoredFile::journal);
   ASSERT_TRUE(journal);
-  flip_some_bit(random, machine(2), journal.value_or(""));
+  corrupt_somewhere(random, machine(2), journal.value_or(""), SIZE_MAX, DiskFailure::excluded);
   expect_election_to_wait_for_broker_3();
 }
 

@@ -15,22 +15,22 @@ using namespace std::chrono_literals;
 namespace {
 
 /// Kinds that hold records appear more than once.
-constexpr StoredFile flipped_kinds[] = {StoredFile::segment,
-                                        StoredFile::segment,
-                                        StoredFile::segment,
-                                        StoredFile::segment,
-                                        StoredFile::coordinator_segment,
-                                        StoredFile::coordinator_segment,
-                                        StoredFile::journal,
-                                        StoredFile::journal,
-                                        StoredFile::index,
-                                        StoredFile::producer_snapshot,
-                                        StoredFile::leader_epochs,
-                                        StoredFile::checkpoint,
-                                        StoredFile::identity,
-                                        StoredFile::metadata_segment,
-                                        StoredFile::metadata_snapshot,
-                                        StoredFile::quorum_state};
+constexpr StoredFile corrupted_kinds[] = {StoredFile::segment,
+                                          StoredFile::segment,
+                                          StoredFile::segment,
+                                          StoredFile::segment,
+                                          StoredFile::coordinator_segment,
+                                          StoredFile::coordinator_segment,
+                                          StoredFile::journal,
+                                          StoredFile::journal,
+                                          StoredFile::index,
+                                          StoredFile::producer_snapshot,
+                                          StoredFile::leader_epochs,
+                                          StoredFile::checkpoint,
+                                          StoredFile::identity,
+                                          StoredFile::metadata_segment,
+                                          StoredFile::metadata_snapshot,
+                                          StoredFile::quorum_state};
 
 /// The nodes 1 to `count`. std::shuffle differs between standard libraries.
 std::vector<int> shuffled_nodes(Random& random, int count) {
@@ -58,9 +58,9 @@ DiskNemesis::DiskNemesis(world::World& world, QuorumCluster& cluster, const Clus
 
 void DiskNemesis::misbehave() {
   using Self = DiskNemesis;
-  static constexpr void (Self::* faults[])() = {&Self::flip_bit,
-                                                &Self::flip_bit,
-                                                &Self::flip_bit,
+  static constexpr void (Self::* faults[])() = {&Self::corrupt_file,
+                                                &Self::corrupt_file,
+                                                &Self::corrupt_file,
                                                 &Self::restart_with_damage,
                                                 &Self::restart_with_damage,
                                                 &Self::stop_all_with_damage,
@@ -158,11 +158,11 @@ void DiskNemesis::damage_at_rest() {
   if (drawn < 4) return roll_back();
   if (drawn < 6) return lose_log_end();
   if (drawn == 6) return take_snapshot();
-  for (std::int64_t left = random().between(1, 3); left > 0; --left) flip_bit();
+  for (std::int64_t left = random().between(1, 3); left > 0; --left) corrupt_file();
 }
 
-void DiskNemesis::flip_bit() {
-  const StoredFile kind = flipped_kinds[random().below(std::size(flipped_kinds))];
+void DiskNemesis::corrupt_file() {
+  const StoredFile kind = corrupted_kinds[random().below(std::size(corrupted_kinds))];
   const auto path = draw_file(random(), machine(), kind);
   if (!path) return;
   const auto size = [&] { return machine().content(*path).value_or(Bytes()).size(); };
@@ -173,8 +173,10 @@ void DiskNemesis::flip_bit() {
   if ((of_metadata || kind == StoredFile::identity) && !cluster_.is_metadata_redundant(faulty_)) {
     return;
   }
-  const std::uint64_t position = flip_some_bit(random(), machine(), *path, old_bytes);
-  note(fmt::format("flip in {} at {}{}", *path, position, node().up() ? " while running" : ""));
+  // Without ELR, the faulty node may be the only eligible replica when it reads the sector.
+  const DiskFailure failure = has_elr_ ? DiskFailure::allowed : DiskFailure::excluded;
+  const std::string fault = corrupt_somewhere(random(), machine(), *path, old_bytes, failure);
+  note(fault + (node().up() ? " while running" : ""));
   if (of_metadata) cluster_.note_metadata_fault(faulty_);
   if (kind == StoredFile::identity) may_need_new_disk_ = true;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The faults of the one bad disk of a cluster (SIMULATION.md): flipped bits, lost log ends,
-// rollbacks, and a device that hangs, is slow or is full. They overlap with those of
+// The faults of the one bad disk of a cluster (SIMULATION.md): flipped bits, bad sectors, lost log
+// ends, rollbacks, and a device that hangs, is slow or is full. They overlap with those of
 // ClusterNemesis. Afterwards one more fault runs alone, to measure the cluster's progress, or in an
 // outage whose order is the most dangerous one. Invariant: no fault destroys a record or a vote
 // that the other nodes cannot replace. Owner: the run.
@@ -37,7 +37,7 @@ class DiskNemesis {
   void restart_with_damage();
   void stop_all_with_damage();
   void damage_at_rest();
-  void flip_bit();
+  void corrupt_file();
   void lose_log_end();
   void roll_back();
   void hang();

@@ -72,6 +72,7 @@ bool DiskNemesis::recover() {
     cluster_.start_missing();
     return has_recovered(cluster_);
   };
+  if (needs_new_disk(machine()) && !replace_disk()) return false;
   if (may_need_new_disk_ && !wait_for(is_back, 15s) && !replace_disk()) return false;
   // A repair can take a replica out of its ISR again.
   if (wait_for([&] { return is_back() && find_damage(node()).empty(); }, longest_return)) {

@@ -39,35 +39,45 @@ bool differs_from_segment(const world::SimMachine& machine, const std::string& d
 
 std::string find_stale_record_in(const world::SimMachine& machine, const std::string& path) {
   const Bytes journal = machine.content(path).value_or(Bytes());
-  const auto header = newest_journal_header(journal);
-  if (!header) return "";
-  std::map<std::uint64_t, log::JournalRecord> live;
-  for (std::size_t at = log::journal_extents_start; at < journal.size();
-       at += header->block_bytes) {
-    const auto record = log::decode_journal_record(BytesView(journal).subspan(at), header->salt);
-    if (record && record->sequence >= header->first_live) live[record->sequence] = *record;
-  }
-  log::JournalReleases releases;
-  std::uint64_t number = 0;
-  for (const auto& [sequence, record] : live) {
-    for (const auto& append : record.appends) {
-      ++number;
-      if (append.entry.is_release()) releases.add(number, append.entry);
-    }
-  }
-  number = 0;
-  for (const auto& [sequence, record] : live) {
-    for (const auto& append : record.appends) {
-      if (releases.covers(++number, append.entry) || append.entry.is_release()) continue;
-      if (!differs_from_segment(machine, runtime::parent_directory(path), append)) continue;
-      return fmt::format("record {} of {} is live, but segment {} of partition {} has other bytes",
-                         sequence, path, append.entry.segment, append.entry.partition);
-    }
+  for (const LiveAppend& live : live_appends(journal)) {
+    const log::JournalEntry& entry = live.append.entry;
+    if (entry.is_release()) continue;
+    if (!differs_from_segment(machine, runtime::parent_directory(path), live.append)) continue;
+    return fmt::format("record {} of {} is live, but segment {} of partition {} has other bytes",
+                       live.sequence, path, entry.segment, entry.partition);
   }
   return "";
 }
 
 }  // namespace
+
+std::vector<LiveAppend> live_appends(BytesView journal) {
+  const auto header = newest_journal_header(journal);
+  if (!header) return {};
+  std::multimap<std::uint64_t, LiveAppend> by_sequence;
+  for (std::size_t at = log::journal_extents_start; at < journal.size();
+       at += header->block_bytes) {
+    const auto record = log::decode_journal_record(journal.subspan(at), header->salt);
+    if (!record || record->sequence < header->first_live) continue;
+    for (const auto& append : record->appends) {
+      by_sequence.emplace(record->sequence,
+                          LiveAppend{record->sequence, at, at + record->length, append});
+    }
+  }
+  std::vector<LiveAppend> all;
+  all.reserve(by_sequence.size());
+  for (const auto& [sequence, one] : by_sequence) all.push_back(one);
+  log::JournalReleases releases;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (all[i].append.entry.is_release()) releases.add(i, all[i].append.entry);
+  }
+  std::vector<LiveAppend> live;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const log::JournalEntry& entry = all[i].append.entry;
+    if (entry.is_release() || !releases.covers(i, entry)) live.push_back(all[i]);
+  }
+  return live;
+}
 
 std::string find_stale_journal_record(const world::SimMachine& machine) {
   for (const std::string& path : machine.files_below("/d")) {

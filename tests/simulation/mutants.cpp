@@ -74,6 +74,7 @@ constexpr std::array all_mutants{
     Mutant{"J15", RunKind::storage, "a journal record counts only with all earlier ones"},
     Mutant{"J16", RunKind::storage, "an extent is reused only after its writes have ended"},
     Mutant{"J17", RunKind::storage, "a hole among overlapping journal writes is not corruption"},
+    Mutant{"J18", RunKind::storage, "a corrupt journal record hides no other record"},
     Mutant{"L1", RunKind::replicas, "a follower truncates by epochs, not to its high watermark"},
     Mutant{"L2", RunKind::replicas, "truncation goes on to the largest common epoch"},
     Mutant{"L3", RunKind::replicas, "a follower whose log diverges makes no progress"},

@@ -153,6 +153,14 @@ std::string StorageHost::damage(Random& random) {
   if (files.empty()) return "nothing to damage";
   const std::string path = files[random.below(files.size())];
   Bytes content = *machine().content(path);
+  // An unreadable sector outside the journal takes the directory offline, as fail_some() does.
+  if (!content.empty() && random.chance(0.4)) {
+    const auto fault =
+        random.chance(0.5) ? world::SectorFault::zeroed : world::SectorFault::garbage;
+    const std::uint64_t at = random.below(content.size());
+    machine().corrupt_sectors(path, at, at + 1, fault);
+    return fmt::format("{} has a {} sector at {}", path, to_string(fault), at);
+  }
   switch (random.below(3)) {
     case 0:
       machine().damage(path, std::nullopt);
@@ -170,19 +178,6 @@ std::string StorageHost::damage(Random& random) {
       machine().damage(path, std::move(content));
       return path + " is cut";
   }
-}
-
-std::string StorageHost::corrupt_a_journal(Random& random) {
-  for (const std::string& path : machine().files_below("/d")) {
-    Bytes content = *machine().content(path);
-    if (!path.contains(log::journal_prefix) || content.empty()) continue;
-    std::size_t at = random.below(content.size());
-    while (at + 1 < content.size() && content[at] == std::byte{0}) ++at;  // not in unused space
-    content[at] ^= std::byte{4};
-    machine().damage(path, std::move(content));
-    return fmt::format("{} is corrupt at {}", path, at);
-  }
-  return "no journal to corrupt";
 }
 
 std::string StorageHost::fail_some(Random& random) {

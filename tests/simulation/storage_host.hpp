@@ -54,8 +54,6 @@ class StorageHost {
   /// At rest: one file of a partition or of a directory is lost or spoilt, of those that recovery
   /// makes anew. What happened, in words.
   std::string damage(Random& random);
-  /// At rest: flips a bit in a journal, if there is one. What happened, in words.
-  std::string corrupt_a_journal(Random& random);
   /// Until the machine's faults are reset: one kind of operation fails, or all on journals do.
   std::string fail_some(Random& random);
   std::string fail_journal();

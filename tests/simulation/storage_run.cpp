@@ -6,6 +6,7 @@
 #include <cairn/base/log.hpp>
 
 #include "journal_check.hpp"
+#include "journal_damage.hpp"
 #include "storage_batches.hpp"
 #include "storage_host.hpp"
 #include "storage_operations.hpp"
@@ -346,11 +347,12 @@ class StorageRun {
     }
     host_.list_files();
     if (plan_.damage && random_.chance(0.5)) damage_a_file();
-    // Without a power loss or a failed flush the segments hold all that a journal record does.
-    if (!plan_.crashes && !plan_.errors) note(host_.corrupt_a_journal(random_));
+    const bool corrupts = !plan_.errors && random_.chance(0.6);
+    if (corrupts) note(corrupt_journals(host_.machine(), random_));
     ending = die_while_loading(ending);
     revive();
-    if (plan_.crashes || plan_.errors) fail_with(find_rejected_journal(host_.machine()));
+    if (corrupts) remove_kept_journals(host_.machine());
+    fail_with(find_rejected_journal(host_.machine()));
     if (!wrong_.empty()) return;
     // Whoever comes back is elected anew: what it writes now is never of an epoch that was lost.
     for (auto& [key, hosted] : logs_) ++hosted.epoch;
