@@ -4,6 +4,7 @@ file is kept, and the loss is reported. On Btrfs, a power loss leaves no such se
 import contextlib
 import fcntl
 import itertools
+import os
 import random
 import struct
 
@@ -59,11 +60,14 @@ def write_and_lose_power(cluster, node):
     """The journal has one record of `first`, then those of `second`, and then one more of `first`. Returns the values by topic."""
     first = [*begin_journal(cluster, node), "first-last"]
     second = [f"second-{number:05}" for number in range(RECORDS)]
+    flushed = {path: path.stat().st_size for topic in ("first", "second") for path in node.segments(topic=topic)}
+    flushed[node.segments(topic="first")[0]] -= len(record_batch([first[-2].encode()]))
     cluster.write_values(second, topic="second")
     cluster.write_values(first[-1:], topic="first")
     wait_until(lambda: is_confirmed(node, first[-1]), "the confirmation of the last record")
     cluster.lose_power([node])
-    assert second[0].encode() not in node.segments(topic="second")[0].read_bytes()
+    for path, size in flushed.items():  # the kernel may have written more by itself
+        os.truncate(path, size)
     return first, ["flushed", *second]
 
 
