@@ -2,6 +2,7 @@
 // Risks in how a cluster is spread: over racks, over voters, and copies that it no longer uses.
 #include <algorithm>
 
+#include <cairn/base/display.hpp>
 #include <cairn/diagnosis/partition_verdict.hpp>
 
 #include "examination.hpp"
@@ -64,10 +65,12 @@ void examine_strays(Examination& exam, BrokerId id, const status::Node& node) {
             .subject = broker_subject(id),
             .summary = fmt::format("broker {} keeps {} that the metadata does not assign to it", id,
                                    counted(node.strays, "replica")),
-            .cause = "a stray is deleted once its partition is in sync elsewhere, and the leader "
-                     "has its records; otherwise it stays until you delete its directory",
+            .cause = fmt::format("a stray is deleted once its partition is in sync elsewhere, and "
+                                 "the leader has its whole log; otherwise it may be the only copy "
+                                 "of records, and stays until you run `rm -r {}` on that broker",
+                                 shell_word(node.first_stray)),
             .evidence = {"one of them is " + node.first_stray},
-            .next_command = "cairn log dump --help"});
+            .next_command = "cairn log dump " + shell_word(node.first_stray)});
 }
 
 }  // namespace

@@ -6,16 +6,18 @@
 
 namespace cairn::log {
 
-/// A checkpoint lags, so the last epoch and the last segment raise the bound. What lies beyond it
-/// and is not in the leader's log, a follower would truncate as well.
-bool is_stray_covered(const StrayLog& stray, EpochEnd leader) {
-  if (!stray.has_records || MUTANT("M7")) return true;
-  const bool has_diverged =
-      leader.epoch < stray.last_epoch.epoch && stray.high_watermark > stray.last_epoch.start_offset;
-  if (has_diverged) return false;
-  const Offset needed = std::max(
-      {stray.high_watermark, stray.last_epoch.start_offset, stray.last_segment, Offset(1)});
-  return leader.epoch != no_epoch && leader.end_offset >= needed;
+/// A replica that was copied from a compacted log reports an epoch's end too late, or lacks the
+/// epoch. So one replica can confirm the records, but any other can refute that.
+bool is_stray_covered(const StrayLog& stray, std::span<const EpochEnd> in_sync) {
+  if (stray.content == StrayContent::nothing || MUTANT("M7")) return true;
+  if (stray.content != StrayContent::records || stray.end.epoch == no_epoch) return MUTANT("K1");
+  const auto confirms = [&](const EpochEnd& end) {
+    return end.epoch == stray.end.epoch && end.end_offset >= stray.end.end_offset;
+  };
+  const auto refutes = [&](const EpochEnd& end) {
+    return end.epoch != no_epoch && end.end_offset < stray.end.end_offset && !MUTANT("K2");
+  };
+  return std::ranges::any_of(in_sync, confirms) && std::ranges::none_of(in_sync, refutes);
 }
 
 }  // namespace cairn::log

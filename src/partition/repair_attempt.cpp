@@ -17,27 +17,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::int32_t repair_fetch_bytes = 1 << 20;
 constexpr Duration repair_fetch_timeout = std::chrono::seconds(5);
-
-protocol::FetchRequest repair_request(const replication::ReplicaKey& key, Offset offset,
-                                      std::int16_t version) {
-  constexpr std::int16_t first_with_replica_state = 15;
-  protocol::FetchRequest request;
-  if (version >= first_with_replica_state) {
-    request.replica_state.replica_id = debugging_replica_id;
-  } else {
-    request.replica_id = debugging_replica_id;
-  }
-  request.max_bytes = repair_fetch_bytes;
-  auto& topic = request.topics.emplace_back();
-  topic.topic_id = key.topic;
-  auto& wanted = topic.partitions.emplace_back();
-  wanted.partition = key.partition.value();
-  wanted.fetch_offset = offset.value();
-  wanted.partition_max_bytes = repair_fetch_bytes;
-  return request;
-}
 
 std::unexpected<Error> no_source() {
   return fail(ErrorCode::replica_not_available, "no other replica can serve the records");
@@ -231,7 +211,7 @@ RepairAttempt::NeedsRebuild RepairAttempt::rebuild_from(Offset offset) const {
 
 Task<Result<Bytes>> RepairAttempt::fetch(Source& source, Offset offset) {
   if (!source.peer) co_return no_source();
-  protocol::FetchRequest request = repair_request(partition_.key(), offset, version_);
+  protocol::FetchRequest request = comparing_fetch_request(partition_.key(), offset, version_);
   const Instant deadline = shard_.clock().now() + repair_fetch_timeout;
   const auto answer = co_await source.peer->ask(std::move(request), version_, deadline);
   if (!answer) {

@@ -2,6 +2,7 @@
 #include "replica_requests.hpp"
 
 #include <cairn/metadata/flushing.hpp>
+#include <cairn/partition/repairs.hpp>
 #include <cairn/replication/early_fetch.hpp>
 
 namespace cairn::partition {
@@ -46,6 +47,26 @@ protocol::FetchRequest replica_fetch_request(const metadata::Image& image, Broke
     }
     forgotten.back().partitions.push_back(key.partition.value());
   }
+  return request;
+}
+
+protocol::FetchRequest comparing_fetch_request(const replication::ReplicaKey& key, Offset offset,
+                                               std::int16_t version) {
+  constexpr std::int16_t first_with_replica_state = 15;
+  constexpr std::int32_t max_bytes = 1 << 20;
+  protocol::FetchRequest request;
+  if (version >= first_with_replica_state) {
+    request.replica_state.replica_id = debugging_replica_id;
+  } else {
+    request.replica_id = debugging_replica_id;
+  }
+  request.max_bytes = max_bytes;
+  auto& topic = request.topics.emplace_back();
+  topic.topic_id = key.topic;
+  auto& wanted = topic.partitions.emplace_back();
+  wanted.partition = key.partition.value();
+  wanted.fetch_offset = offset.value();
+  wanted.partition_max_bytes = max_bytes;
   return request;
 }
 

@@ -16,6 +16,9 @@ std::int16_t list_offsets_version(std::int16_t metadata_version);
 /// The Fetch of broker `self`, without a wait and limits.
 protocol::FetchRequest replica_fetch_request(const metadata::Image& image, BrokerId self,
                                              const replication::FetcherSession::Request& asked);
+/// A Fetch that any replica serves, and that does not count as a follower's progress.
+protocol::FetchRequest comparing_fetch_request(const replication::ReplicaKey& key, Offset offset,
+                                               std::int16_t version);
 /// Any other leader would take the fetch offset of an early fetch for durable. The request must
 /// also have a broker epoch, by which the leader tells a restarted follower.
 bool accepts_early_fetches(const metadata::Image& image, BrokerId leader);

@@ -1,10 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <cairn/base/display.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/partition/stray_sweeper.hpp>
 
-#include "leader_offsets.hpp"
+#include "replica_requests.hpp"
 
 namespace cairn::partition {
+namespace {
+
+void warn_of_kept_stray(const std::string& path, std::string_view reason) {
+  logging::warn(
+      "keeping the stray {0}, because {1}. Read its records with `cairn log dump {2}`. If you do "
+      "not need them, delete it with `rm -r {2}`",
+      path, reason, shell_word(path));
+}
+
+/// Only a leader responds to OffsetForLeaderEpoch. Any replica reports the end of an epoch to a
+/// fetch from beyond its log.
+runtime::Task<Result<log::EpochEnd>> fetch_epoch_end(transport::Peer& peer,
+                                                     replication::ReplicaKey key,
+                                                     Epoch leader_epoch, log::EpochEnd stray,
+                                                     std::int16_t version, Instant deadline) {
+  protocol::FetchRequest request = comparing_fetch_request(key, Offset(INT64_MAX / 2), version);
+  request.topics[0].partitions[0].current_leader_epoch = leader_epoch.value();
+  request.topics[0].partitions[0].last_fetched_epoch = stray.epoch.value();
+  CO_TRY(const auto answer, co_await peer.ask(std::move(request), version, deadline));
+  const protocol::FetchResponse& response = answer.response;
+  if (response.responses.size() != 1 || response.responses[0].partitions.size() != 1)
+    co_return fail(ErrorCode::unknown_server_error, "the response lacks the partition");
+  const auto& served = response.responses[0].partitions[0];
+  if (served.error_code == ErrorCode::offset_out_of_range) co_return log::EpochEnd();
+  if (served.error_code != ErrorCode::none) co_return fail(served.error_code);
+  const log::EpochEnd end{Epoch(served.diverging_epoch.epoch),
+                          Offset(served.diverging_epoch.end_offset)};
+  if (Offset(served.high_watermark) < std::min(end.end_offset, stray.end_offset))
+    co_return fail(ErrorCode::offset_not_available, "the records are not committed yet");
+  co_return end;
+}
+
+}  // namespace
 
 void StraySweeper::review(std::shared_ptr<const metadata::Image> image,
                           storage::Environment& environment) {
@@ -52,37 +86,65 @@ runtime::Task<Result<>> StraySweeper::sweep(storage::Environment& environment, s
     co_return Result<>();
   }
   if (!known_.contains(path)) {
-    const Result<storage::Stray> read = co_await storage::read_stray(environment.disk, path);
-    if (!read && runtime::is_no_descriptor(read.error())) co_return std::unexpected(read.error());
-    known_[path] = read ? Known{*read} : Known();
+    CO_TRY(co_await read(environment, path));
   }
   const Known known = known_.at(path);
-  if (!known.stray) co_return Result<>();
-  const metadata::Partition* state = whole_partition(known.stray->topic, id.partition);
+  const metadata::Partition* state = whole_partition(known.stray.topic, id.partition);
   if (state == nullptr || state->leader_epoch == known.uncovered_in) co_return Result<>();
   const BrokerId leader = state->leader;
   const Epoch epoch = state->leader_epoch;
-  CO_TRY(transport::Peer* const peer, peer_of(leader, peers));
-  LeaderOffsets offsets(*peer, config_.node_id, id, epoch, 0);
-  const Result<log::EpochEnd> end = co_await offsets.end_of(known.stray->log.last_epoch.epoch);
-  if (!end) {  // the leader's other strays would each wait for the same timeout
-    co_await peer->stop();
-    peers[leader].reset();
-    co_return std::unexpected(end.error());
+  const bool has_records = known.stray.log.content == log::StrayContent::records;
+  std::vector<log::EpochEnd> ends;
+  if (has_records) {
+    CO_TRY(ends, co_await epoch_ends(known.stray, id.partition, *state, peers));
   }
-  if (!log::is_stray_covered(known.stray->log, *end)) {
-    logging::warn(
-        "keeping the stray {}, because leader {} may lack some of its committed records; read them "
-        "with `cairn log dump`, and delete it if you do not need them",
-        path, leader);
+  if (!log::is_stray_covered(known.stray.log, ends)) {
+    if (has_records)
+      warn_of_kept_stray(path, fmt::format("leader {} may lack its last records", leader));
     known_[path].uncovered_in = epoch;
     co_return Result<>();
   }
-  if (whole_partition(known.stray->topic, id.partition) == nullptr) co_return Result<>();
+  state = whole_partition(known.stray.topic, id.partition);
+  if (state == nullptr || state->leader_epoch != epoch) co_return Result<>();
   logging::info("deleting a stray: directory={} reason=leader {} has its records", path, leader);
   const Result<> deleted = co_await storage::delete_stray(environment, path, id);
   if (deleted) known_.erase(path);
   co_return deleted;
+}
+
+runtime::Task<Result<>> StraySweeper::read(storage::Environment& environment, std::string path) {
+  const Result<storage::Stray> stray = co_await storage::read_stray(environment, path);
+  if (!stray && runtime::is_no_descriptor(stray.error())) co_return std::unexpected(stray.error());
+  if (!stray) {
+    warn_of_kept_stray(path, fmt::format("it cannot be read: {}", stray.error().message()));
+  } else if (stray->log.content == log::StrayContent::saved_files) {
+    warn_of_kept_stray(path, "its .damaged or .discarded files may be the only copy of records");
+  }
+  known_[path] = {.stray = stray.value_or(storage::Stray())};
+  co_return Result<>();
+}
+
+/// The leader comes first: the followers have the records that it has committed.
+runtime::Task<Result<std::vector<log::EpochEnd>>> StraySweeper::epoch_ends(
+    storage::Stray stray, PartitionIndex index, metadata::Partition state, Peers& peers) {
+  constexpr Duration timeout = std::chrono::seconds(10);
+  std::erase(state.isr, state.leader);
+  state.isr.insert(state.isr.begin(), state.leader);
+  const replication::ReplicaKey key{stray.topic, index};
+  const std::int16_t version = fetch_version(image_->metadata_version());
+  std::vector<log::EpochEnd> ends;
+  for (const BrokerId replica : state.isr) {
+    CO_TRY(transport::Peer* const peer, peer_of(replica, peers));
+    const Result<log::EpochEnd> end = co_await fetch_epoch_end(
+        *peer, key, state.leader_epoch, stray.log.end, version, shard_.clock().now() + timeout);
+    if (!end && !peer->connected()) {  // the broker's other strays would each wait for a timeout
+      co_await peer->stop();
+      peers[replica].reset();
+    }
+    if (!end) co_return std::unexpected(end.error());
+    ends.push_back(*end);
+  }
+  co_return ends;
 }
 
 /// A replica that is being added may need the stray's space in order to catch up.
@@ -102,7 +164,7 @@ Result<transport::Peer*> StraySweeper::peer_of(BrokerId id, Peers& peers) const 
       broker == nullptr ? nullptr : broker->endpoint(config_.inter_broker_listener_name);
   if (is_new && at != nullptr) {
     transport::PeerOptions options;
-    options.client_id = fmt::format("broker-{}-strays", config_.node_id);
+    options.client_id = fmt::format("cairn-broker-{}-strays", config_.node_id);
     found->second = std::make_unique<transport::Peer>(
         shard_, network_, runtime::Endpoint{at->host, at->port}, options);
   }

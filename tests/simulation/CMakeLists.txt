@@ -18,7 +18,7 @@ add_executable(cairn_simulate simulate.cpp run.cpp plan.cpp node.cpp nemesis.cpp
   ../unit/storage/cleaning_model.cpp journal_check.cpp journal_damage.cpp kinds.cpp tapped_network.cpp
   group_run.cpp consumer_group_run.cpp share_group_run.cpp streams_group_run.cpp ownership_checker.cpp
   share_checkers.cpp canary.cpp disk_damage.cpp disk_nemesis.cpp disk_outages.cpp disk_trials.cpp
-  balancer_probe.cpp sim_bucket.cpp tiered_scene.cpp
+  balancer_probe.cpp stray_probe.cpp sim_bucket.cpp tiered_scene.cpp
   operator_run.cpp operator_plan.cpp operator_clients.cpp record_ledger.cpp metadata_watch.cpp store_nemesis.cpp
   stored_segments.cpp read_back.cpp cluster_copy.cpp operator_incidents.cpp
   twin_run.cpp twin_plan.cpp twin_clients.cpp backup_scene.cpp backup_clients.cpp backup_checkers.cpp)

@@ -222,6 +222,8 @@ constexpr std::array all_mutants{
     Mutant{"M5", RunKind::other, "directories on one file system share its free space"},
     Mutant{"M6", RunKind::other, "a rack that returns gets its replicas back"},
     Mutant{"M7", RunKind::other, "a stray is deleted only if the leader has its records"},
+    Mutant{"K1", RunKind::other, "a stray whose log end is unknown is kept"},
+    Mutant{"K2", RunKind::other, "any in-sync replica can show that a stray has other records"},
 };
 
 std::string clean_once(std::uint64_t seed) {

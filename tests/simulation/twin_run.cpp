@@ -7,6 +7,7 @@
 
 #include "balancer_probe.hpp"
 #include "operator_clients.hpp"
+#include "stray_probe.hpp"
 #include "twin_clients.hpp"
 #include "workload.hpp"
 
@@ -187,9 +188,8 @@ class Twin {
       }
     }
     for (int id = 2; id <= cluster_.size(); ++id) {
-      for (const std::string& path : cluster_.node(id).machine().files_below("/")) {
-        if (path.contains("-stray/")) return fmt::format("the stray {} of node {}", path, id);
-      }
+      if (const std::string path = find_needless_stray(cluster_, id); !path.empty())
+        return fmt::format("the stray {} of node {}", path, id);
     }
     return balancer_ == Balancer::on ? probe_.remaining_work() : "";
   }

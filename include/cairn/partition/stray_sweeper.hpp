@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Deletes the strays of a shard whose partitions now live on other brokers. Invariants: a stray
-// goes only directly after its partition's leader has proven that it has the records
-// (log/stray_proof.hpp), while all replicas are in sync; there is no task while there is no
-// stray. Owner: Replication.
+// goes only directly after its partition's replicas, which are all in sync, have proven that they
+// have its whole log (log/stray_proof.hpp); there is no task while there is no stray. Owner:
+// Replication.
 #pragma once
 
 #include <map>
@@ -28,8 +28,8 @@ class StraySweeper {
 
  private:
   struct Known {
-    std::optional<storage::Stray> stray = {};  // nothing: it cannot be read
-    Epoch uncovered_in = no_epoch;             // this leader lacks its records
+    storage::Stray stray = {};
+    Epoch uncovered_in = no_epoch;  // the replicas of this leader epoch lack its records
   };
   using Peers = std::map<BrokerId, std::unique_ptr<transport::Peer>>;
 
@@ -37,6 +37,12 @@ class StraySweeper {
   /// Fails if another attempt may succeed.
   runtime::Task<Result<>> sweep(storage::Environment& environment, std::string path,
                                 TopicPartition id, Peers& peers);
+  runtime::Task<Result<>> read(storage::Environment& environment, std::string path);
+  /// Where the stray's last epoch ends on each in-sync replica.
+  runtime::Task<Result<std::vector<log::EpochEnd>>> epoch_ends(storage::Stray stray,
+                                                               PartitionIndex index,
+                                                               metadata::Partition state,
+                                                               Peers& peers);
   /// Null unless the partition exists, and has its full number of replicas in sync.
   const metadata::Partition* whole_partition(const TopicId& topic, PartitionIndex index) const;
   Result<transport::Peer*> peer_of(BrokerId id, Peers& peers) const;

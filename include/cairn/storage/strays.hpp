@@ -13,8 +13,10 @@ struct Stray {
   log::StrayLog log;
 };
 
-runtime::Task<Result<Stray>> read_stray(runtime::Disk& disk, std::string path);
-/// Without this file, the proof for the deletion rests on the leader epochs and the segments.
+/// Reads the last segment that has records. Fails if the end of the log is in doubt.
+runtime::Task<Result<Stray>> read_stray(Environment& environment, std::string path);
+/// Whether a file of a partition holds bytes that a truncation or a rebuild has saved.
+bool is_saved_segment(std::string_view name);
 runtime::Task<> save_stray_high_watermark(runtime::Disk& disk, std::string path, Offset offset);
 runtime::Task<Result<>> delete_stray(Environment& environment, std::string path,
                                      TopicPartition partition);

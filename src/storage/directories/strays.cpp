@@ -1,41 +1,76 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
-#include <cairn/base/text.hpp>
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/storage/strays.hpp>
 
-namespace cairn::storage {
+#include "log/segment_walk.hpp"
+#include "recovery/loss_marker.hpp"
 
-runtime::Task<Result<Stray>> read_stray(runtime::Disk& disk, std::string path) {
-  const auto file = [&path](std::string_view name) { return fmt::format("{}/{}", path, name); };
-  CO_TRY(const auto entries, co_await disk.list(path));
-  CO_TRY(const Bytes identity,
-         co_await runtime::read_file(disk, file(log::file_names::partition_metadata)));
-  CO_TRY(const TopicId topic, log::decode_partition_metadata(identity));
-  Stray stray{topic, {}};
-  for (const runtime::DirectoryEntry& entry : entries) {
-    const auto name = log::parse_file_name(entry.name);
-    if (!name || name->kind != log::FileKind::segment || name->state != log::FileState::live)
-      continue;
-    CO_TRY(const runtime::FileStatus status, co_await disk.stat(file(entry.name)));
-    stray.log.has_records |= status.size > 0;
-    stray.log.last_segment = std::max(stray.log.last_segment, name->offset);
+namespace cairn::storage {
+namespace {
+
+/// The end of the segment's last batch; nothing if it has none. Only zeros may follow that batch.
+runtime::Task<Result<std::optional<log::EpochEnd>>> read_last_batch_end(Environment& environment,
+                                                                        std::string path,
+                                                                        Offset base) {
+  CO_TRY(const std::shared_ptr<runtime::File> file,
+         co_await environment.disk.open(path, runtime::OpenMode::read));
+  CO_TRY(const std::uint64_t size, co_await file->size());
+  log::SegmentScan scan(base, base, no_epoch);
+  SegmentWalk walk(environment, file, base, 0, size);
+  walk.check_with(scan);
+  walk.read_behind();
+  std::optional<log::EpochEnd> end;
+  for (bool more = true; more;) {
+    while (const auto batch = walk.next()) end = {batch->leader_epoch(), batch->next_offset()};
+    co_await runtime::let_others();
+    CO_TRY(more, co_await walk.fill());
   }
-  if (!stray.log.has_records) co_return stray;
-  CO_TRY(const Bytes checkpoint,
-         co_await runtime::read_file(disk, file(log::file_names::leader_epochs)));
-  CO_TRY(const auto epochs, log::decode_epoch_checkpoint(checkpoint));
-  if (!epochs.empty()) stray.log.last_epoch = epochs.back();
-  const Result<Bytes> saved =
-      co_await runtime::read_file(disk, file(log::stray_high_watermark_file));
-  if (!saved && !runtime::is_not_found(saved.error())) co_return std::unexpected(saved.error());
-  if (saved)
-    stray.log.high_watermark = Offset(text::number<std::int64_t>(as_text(*saved)).value_or(-1));
-  co_return stray;
+  constexpr std::uint64_t piece = std::uint64_t{256} << 10;
+  for (std::uint64_t at = walk.position(); at < size; at += piece) {
+    Bytes rest(std::min(piece, size - at));
+    CO_TRY(const std::size_t got, co_await file->read_at(at, rest));
+    if (!std::cmp_equal(std::ranges::count(rest, std::byte{0}), got) || got < rest.size()) {
+      co_return fail(ErrorCode::corrupt_message, "a segment is corrupt",
+                     fmt::format("{} has no valid batch at byte {}", path, walk.position()));
+    }
+  }
+  co_return end;
+}
+
+}  // namespace
+
+runtime::Task<Result<Stray>> read_stray(Environment& environment, std::string path) {
+  const auto file = [&path](std::string_view name) { return fmt::format("{}/{}", path, name); };
+  CO_TRY(const auto entries, co_await environment.disk.list(path));
+  CO_TRY(const Bytes identity,
+         co_await runtime::read_file(environment.disk, file(log::file_names::partition_metadata)));
+  CO_TRY(const TopicId topic, log::decode_partition_metadata(identity));
+  std::set<Offset, std::greater<>> bases;
+  for (const runtime::DirectoryEntry& entry : entries) {
+    if (is_saved_segment(entry.name)) co_return Stray{topic, {log::StrayContent::saved_files}};
+    const auto name = log::parse_file_name(entry.name);
+    if (name && name->kind == log::FileKind::segment && name->state == log::FileState::live)
+      bases.insert(name->offset);
+  }
+  for (const Offset base : bases) {
+    std::string segment = file(log::file_name(base, log::FileKind::segment));
+    CO_TRY(const auto end, co_await read_last_batch_end(environment, std::move(segment), base));
+    if (!end) continue;
+    const Offset log_end = std::max(end->end_offset, *bases.begin());
+    co_return Stray{topic, {log::StrayContent::records, {end->epoch, log_end}}};
+  }
+  co_return Stray{topic, {log::StrayContent::nothing}};
+}
+
+bool is_saved_segment(std::string_view name) {
+  return name.contains(std::string(".log") + saved_suffix) ||
+         name.contains(std::string(".log") + discarded_suffix);
 }
 
 runtime::Task<> save_stray_high_watermark(runtime::Disk& disk, std::string path, Offset offset) {

@@ -303,6 +303,8 @@ GUARDS = {
     "M5": Guard("directories on one file system share its free space", "balance", "PlanForVolumes.*"),
     "M6": Guard("a rack that returns gets its replicas back", "balance", "PlanForRacks.*"),
     "M7": Guard("a stray is deleted only if the leader has its records", "log", "StrayProof.*"),
+    "K1": Guard("a stray whose log end is unknown is kept", "log", "StrayProof.*_K1"),
+    "K2": Guard("any in-sync replica can show that a stray has other records", "log", "StrayProof.*_K2"),
 }
 
 

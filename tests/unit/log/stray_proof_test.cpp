@@ -6,28 +6,36 @@
 namespace cairn::log {
 namespace {
 
-const StrayLog stray_of_100{.last_epoch = {Epoch(3), Offset(40)},
-                            .last_segment = Offset(60),
-                            .high_watermark = Offset(100),
-                            .has_records = true};
+const StrayLog stray_of_100{StrayContent::records, {Epoch(3), Offset(100)}};
 
-TEST(StrayProof, needs_a_leader_with_all_committed_records) {
-  EXPECT_TRUE(is_stray_covered(stray_of_100, {Epoch(3), Offset(100)}));
-  EXPECT_FALSE(is_stray_covered(stray_of_100, {Epoch(3), Offset(99)}));
-  EXPECT_FALSE(is_stray_covered(stray_of_100, {Epoch(2), Offset(150)})) << "other records";
-  EXPECT_FALSE(is_stray_covered(stray_of_100, {no_epoch, no_offset}));
+bool covers_stray(const std::vector<EpochEnd>& in_sync, const StrayLog& stray = stray_of_100) {
+  return is_stray_covered(stray, in_sync);
 }
 
-TEST(StrayProof, rests_on_the_last_segment_without_a_high_watermark) {
-  StrayLog stray = stray_of_100;
-  stray.high_watermark = no_offset;
-  EXPECT_TRUE(is_stray_covered(stray, {Epoch(3), Offset(60)}));
-  EXPECT_FALSE(is_stray_covered(stray, {Epoch(2), Offset(59)}));
+TEST(StrayProof, needs_a_replica_with_the_whole_log) {
+  EXPECT_TRUE(covers_stray({{Epoch(3), Offset(100)}}));
+  EXPECT_FALSE(covers_stray({{Epoch(3), Offset(99)}}));
+  EXPECT_FALSE(covers_stray({{Epoch(2), Offset(150)}})) << "other records";
+  EXPECT_FALSE(covers_stray({{no_epoch, no_offset}}));
+  EXPECT_FALSE(covers_stray({}));
 }
 
-TEST(StrayProof, is_never_given_by_an_empty_leader) {
-  EXPECT_FALSE(is_stray_covered({.has_records = true}, {Epoch(0), Offset(0)}));
-  EXPECT_TRUE(is_stray_covered({}, {Epoch(0), Offset(0)}));
+TEST(StrayProof, is_never_given_for_an_unknown_log_K1) {
+  const std::vector<EpochEnd> complete{stray_of_100.end};
+  EXPECT_FALSE(covers_stray(complete, {}));
+  EXPECT_FALSE(covers_stray(complete, {StrayContent::saved_files}));
+  EXPECT_FALSE(
+      covers_stray({{no_epoch, Offset(9)}}, {StrayContent::records, {no_epoch, Offset(1)}}));
+  EXPECT_TRUE(covers_stray({}, {StrayContent::nothing}));
+}
+
+TEST(StrayProof, is_refuted_by_a_replica_that_knows_an_earlier_end_K2) {
+  EXPECT_FALSE(covers_stray({{Epoch(3), Offset(190)}, {Epoch(3), Offset(50)}}));
+}
+
+TEST(StrayProof, is_not_refuted_by_a_copy_that_lacks_the_epoch) {
+  EXPECT_TRUE(
+      covers_stray({{Epoch(2), Offset(190)}, {Epoch(3), Offset(100)}, {no_epoch, no_offset}}));
 }
 
 }  // namespace
