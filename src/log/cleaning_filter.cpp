@@ -4,6 +4,7 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/base/varint.hpp>
 #include <cairn/log/cleaning_filter.hpp>
+#include <cairn/record/control.hpp>
 
 #include "cleaning_batch.hpp"
 
@@ -46,12 +47,14 @@ Result<bool> KeyCollector::take(const BatchView& batch) {
   if (batch.is_control()) {
     transactions_.take_control(batch);
     transactions_.take_kept();
+    take_marker(batch);
     counts = MUTANT("L33-control-keys");
   } else if (transactions_.take_data(batch)) {
     counts = MUTANT("L33-aborted-keys");
   }
   if (batch.next_offset() <= first_dirty_) return true;
   if (counts && batch.record_count() > 0) {
+    if (batch.is_transactional() && !batch.is_control()) undecided_.insert(batch.producer_id());
     TRY(auto records, record::RecordReader::open(batch, record::DecompressionLimit::stored()));
     while (const auto record = records.next()) {
       if (!record->key || record->offset < first_dirty_) continue;
@@ -64,6 +67,13 @@ Result<bool> KeyCollector::take(const BatchView& batch) {
   }
   reach(batch.next_offset());
   return true;
+}
+
+void KeyCollector::take_marker(const BatchView& batch) {
+  if (!batch.is_control() || undecided_.erase(batch.producer_id()) == 0) return;
+  const auto marker = record::parse_marker_batch(batch);
+  if (marker && marker->type == record::ControlType::abort && !unexpected_abort_)
+    unexpected_abort_ = batch.base_offset();
 }
 
 // ---- the filter ----
@@ -90,7 +100,10 @@ bool BatchFilter::keeps_record(const BatchView& batch, const RecordView& record)
   if (record.value) return true;
   const auto horizon = batch.delete_horizon();
   if (MUTANT("L33-tombstone")) return false;
-  return !horizon || round_.now_ms < *horizon || round_.keeps_expired;
+  if (!horizon && !first_new_tombstone_end_) first_new_tombstone_end_ = batch.next_offset();
+  if (!horizon || round_.now_ms < *horizon || round_.keeps_expired) return true;
+  removal_end_ = batch.next_offset();
+  return false;
 }
 
 Result<BatchFilter::Fate> BatchFilter::clean(const BatchView& batch, Bytes& to) {
@@ -104,6 +117,7 @@ Result<BatchFilter::Fate> BatchFilter::clean(const BatchView& batch, Bytes& to) 
   const bool marker_expired = horizon && *horizon <= round_.now_ms && !round_.keeps_expired;
   if (given_up &&
       (!control || marker_expired || batch.record_count() == 0 || MUTANT("L33-marker-horizon"))) {
+    if (control && batch.record_count() > 0) removal_end_ = batch.next_offset();
     return drop(batch, to);
   }
   TRY(auto records, record::RecordReader::open(batch, record::DecompressionLimit::stored()));

@@ -74,6 +74,7 @@ Task<Result<>> Partition::lead(replication::Leadership leadership) {
   CO_TRY(co_await log_->assign_epoch(leadership.leader_epoch));
   if (retired_) co_return std::unexpected(check_leader().error());
   leader_.emplace(std::move(leadership), log_->log_end(), shard_.clock().now());
+  last_agreed_epoch_ = leader_epoch_;
   watch_followers();
   logging::debug("leading partition={} epoch={} end={}", id(), leader_epoch_, log_->log_end());
   advance_high_watermark();
@@ -110,6 +111,7 @@ void Partition::follow(BrokerId leader, Epoch leader_epoch) {
   }
   if (replication_ == nullptr || retired_) return;
   watch_followers();
+  replication_->compacted_copies().note_leader(key(), leader, leader_epoch);
   if (leader == no_broker) {
     replication_->fetchers().forget(key());
   } else {

@@ -59,4 +59,9 @@ runtime::Task<Offset> PartitionRecords::uploaded_end(Instant deadline) const {
   co_return co_await remote_->upkeep.uploaded_end(deadline);
 }
 
+std::optional<Offset> PartitionRecords::removal_bound() const {
+  if (!log_.files().is_compacted()) return std::nullopt;
+  return log_.files().removal_bound();
+}
+
 }  // namespace cairn::partition

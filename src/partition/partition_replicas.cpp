@@ -153,6 +153,7 @@ Task<> Partition::end_following() {
   while (under_way_.follower_works > 0) {
     if (!co_await follower_work_ended_.wait()) break;
   }
+  if (replication_ != nullptr) replication_->compacted_copies().forget(key());
 }
 
 replication::FollowerLog Partition::follower_log() const {
@@ -212,12 +213,20 @@ Task<Result<>> Partition::take_fetched(FetchedRecords fetched) {
   if (log_->log_end() != fetched.at) {
     co_return fail(ErrorCode::offset_not_available, "the log end offset changed during the fetch");
   }
+  last_agreed_epoch_ = fetched.epoch;
   if (records.empty() && !fetched.records.empty()) {
     co_return fail(ErrorCode::corrupt_message, "the leader's response contains no valid batch");
   }
   Result<> appended;
   if (!records.empty()) {
+    CompactedCopies* const copies = replication_ ? &replication_->compacted_copies() : nullptr;
+    if (copies != nullptr && !copies->admits(*this, fetched, records)) {
+      const Result<> emptied = co_await copies->start_again(*this);
+      watchers_.on_move(Moved::state);
+      co_return emptied;
+    }
     appended = co_await append_fetched(records);
+    if (copies != nullptr) copies->note_appended(*this, fetched, records);
     // A full disk gains space only if the log start offset keeps following the leader's.
     if (!appended && !runtime::is_no_space(appended.error())) co_return appended;
     CO_TRY(check_follower(fetched.epoch));

@@ -193,7 +193,7 @@ Task<> PartitionTable::remove_topic(const metadata::Topic& topic) {
   const auto found = topics_.find(topic.id);
   if (found == topics_.end()) co_return;
   for (std::size_t i = 0; i < found->second.partitions.size(); ++i) {
-    co_await remove_partition(found->second, topic.id, i, Gone::deleted);
+    co_await remove_partition(found->second, topic.id, i, Gone::deleted, removal_of_topic(origin_));
   }
   if (const auto name = ids_.find(topic.name); name != ids_.end() && name->second == topic.id) {
     ids_.erase(name);
@@ -232,7 +232,10 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
   const auto i = static_cast<std::size_t>(index.value());
   const BrokerId self = static_config_.node_id;
   if (!state.has_replica(self)) {
-    co_await remove_partition(local, topic.id, i, Gone::elsewhere);
+    const auto agreed_in =
+        local.partitions[i] ? local.partitions[i]->last_agreed_epoch() : std::nullopt;
+    co_await remove_partition(local, topic.id, i, Gone::elsewhere,
+                              removal_of_replica(agreed_in, state.leader_epoch, origin_));
     co_await directories_.forget_removed();
     co_return;
   }
@@ -261,7 +264,6 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
   }
   if (state.leader != self) {
     const bool led = partition->leads();
-    if (replication_) co_await replication_->compacted_copies().review(*partition, state);
     partition->follow(state.leader, state.leader_epoch);
     if (led) resign(partition);
     if (!state.in_isr(self)) partition->watchers().on_move(replication::Moved::state);
@@ -306,20 +308,19 @@ Task<> PartitionTable::take_leadership(std::shared_ptr<Partition> partition,
 }
 
 Task<> PartitionTable::remove_partition(Topic& topic, const TopicId& id, std::size_t index,
-                                        Gone why) {
+                                        Gone why, storage::Removal removal) {
   const std::shared_ptr<Partition> partition = std::exchange(topic.partitions[index], nullptr);
   topic.broken[index] = false;
   const PartitionIndex number(static_cast<std::int32_t>(index));
   if (partition != nullptr) {
     --count_;
     resign(partition);
-    if (replication_) replication_->compacted_copies().forget(partition->key());
     co_await partition->retire(why);
   } else if (!directories_.recovering({id, number}) && !directories_.find({id, number})) {
     co_return;
   }
   // Without a partition, too: the log recovers, or is ready and adopt_recovered() waits its turn.
-  const auto removed = co_await directories_.remove({id, number}, removal_of(why, origin_));
+  const auto removed = co_await directories_.remove({id, number}, removal);
   if (!removed) {
     logging::warn("cannot delete a removed replica from disk partition={}-{} reason=\"{}\"",
                   topic.name, number, removed.error().why);

@@ -6,6 +6,7 @@
 #include <cairn/base/event_codes.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/replication/removal_bound.hpp>
 
 #include "remote_log.hpp"
 
@@ -353,7 +354,8 @@ Task<> ReplicaFetcher::take_records(std::shared_ptr<Followed> one, FetchWish ask
                                              .at = asked.fetch_offset,
                                              .records = records,
                                              .leader_high_watermark = high_watermark,
-                                             .leader_log_start = Offset(data.log_start_offset)});
+                                             .leader_log_start = Offset(data.log_start_offset),
+                                             .leader_removal_bound = removal_bound_of(data)});
   // Where a segment begins its file tells it; a start behind that stands in the checkpoint alone,
   // which a log that began anew has overwritten.
   const bool moved = log.earliest() > start || log.generation() != generation;

@@ -41,9 +41,17 @@ Task<ImageOrigin> origin_after(Offset previous, storage::LogDirectories& directo
                                                         : ImageOrigin::snapshot;
 }
 
-storage::Removal removal_of(Gone why, ImageOrigin origin) {
+storage::Removal removal_of_topic(ImageOrigin origin) {
+  const bool is_ordered = origin == ImageOrigin::records || MUTANT("X2");
+  return is_ordered ? storage::Removal::topic_deleted : storage::Removal::unproven;
+}
+
+/// The removal itself raises the leader epoch by one. Any other election may have been unclean.
+storage::Removal removal_of_replica(std::optional<Epoch> agreed_in, Epoch removed_in,
+                                    ImageOrigin origin) {
   if (origin == ImageOrigin::snapshot && !MUTANT("X2")) return storage::Removal::unproven;
-  return why == Gone::deleted ? storage::Removal::topic_deleted : storage::Removal::reassigned;
+  const bool is_current = agreed_in && removed_in.value() <= agreed_in->value() + 1;
+  return is_current || MUTANT("K4") ? storage::Removal::reassigned : storage::Removal::unproven;
 }
 
 void log_invalid_deletion_settings(const metadata::Image& image,

@@ -38,6 +38,7 @@ void Replication::adopt(std::shared_ptr<const metadata::Image> image) {
   move_throttle_.adopt(*image_);
   fetchers_.adopt(image_);
   handovers_.adopt(image_);
+  compacted_copies_.adopt(image_);
   repairs_.adopt(image_);
   adopted_.set();
 }

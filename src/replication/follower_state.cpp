@@ -58,6 +58,10 @@ FollowerStep FollowerState::on_answer(const FetchWish& asked, const FetchedParti
     return Wait{};
   }
   if (answer.diverging.epoch >= Epoch(0)) {
+    if (answer.diverging.end_offset < Offset(0) && !MUTANT("K14")) {  // the leader does not know it
+      on_failure(now);
+      return Wait{};
+    }
     caught_up_ = false;
     cut_ = true;
     const Offset to = truncation_point(log.epochs, log.log_end, answer.diverging);
@@ -72,6 +76,7 @@ FollowerStep FollowerState::on_answer(const FetchWish& asked, const FetchedParti
 
 RangeStep FollowerState::on_range(Offset leader_start, Offset leader_end, const FollowerLog& log) {
   caught_up_ = false;
+  if (leader_end < Offset(0) && !MUTANT("K14")) return AskAnew{};  // the leader does not know it
   if (leader_end < log.log_end) return Cut{leader_end};
   if (leader_start > log.log_end) return RestartAt{leader_start};
   return AskAnew{};

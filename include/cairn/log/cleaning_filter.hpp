@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <unordered_map>
+#include <unordered_set>
 
 #include <cairn/base/result.hpp>
 #include <cairn/log/cleaning_transactions.hpp>
@@ -29,11 +30,21 @@ class KeyCollector {
   /// The map knows every key below: where this cleaning ends and the next one begins.
   Offset end() const { return end_; }
 
+  /// Whether the map has keys of a transaction whose marker has not been seen. A transaction counts
+  /// as committed unless a transaction index says otherwise, and an index may be missing.
+  bool awaits_markers() const { return !undecided_.empty(); }
+  /// Takes a batch from end() on, only for its marker.
+  void take_marker(const record::BatchView& batch);
+  /// The first marker that aborts a transaction whose keys are in the map.
+  std::optional<Offset> unexpected_abort() const { return unexpected_abort_; }
+
  private:
   OffsetMap& map_;
   Offset first_dirty_;
   Offset end_;
   CleanedTransactions transactions_;
+  std::unordered_set<ProducerId> undecided_;
+  std::optional<Offset> unexpected_abort_;
 };
 
 /// What the log remembers of a producer where the cleaning ends. Its last batch before stays, if
@@ -78,6 +89,10 @@ class BatchFilter {
   Result<Fate> clean(const record::BatchView& batch, Bytes& to);
 
   const CleaningCounts& counts() const { return counts_; }
+  /// The end of the last batch that has lost an expired tombstone or marker.
+  std::optional<Offset> removal_end() const { return removal_end_; }
+  /// The end of the first batch with a tombstone that no cleaning has covered before.
+  std::optional<Offset> first_new_tombstone_end() const { return first_new_tombstone_end_; }
 
  private:
   struct Kept {
@@ -95,6 +110,7 @@ class BatchFilter {
   CleanedTransactions& transactions_;
   LastOfProducers producers_;
   CleaningCounts counts_;
+  std::optional<Offset> removal_end_, first_new_tombstone_end_;
   std::vector<Kept> kept_;  // of the batch at hand
 };
 

@@ -79,6 +79,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   ThrottledAs throttled() const { return throttled_; }
   /// The log has a later leader epoch than the metadata, and so this replica does not lead.
   bool is_ahead_of_metadata() const;
+  /// The last leader epoch in which this replica led, or its leader had its whole log.
+  std::optional<Epoch> last_agreed_epoch() const { return last_agreed_epoch_; }
   /// The log's history is known: it was in sync during this process, or closed by a clean shutdown.
   bool is_accounted_for() const { return accounted_for_; }
   void account_for() { accounted_for_ = true; }
@@ -213,6 +215,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   /// While it leads: what was appended in this epoch or later is in its log, for it has followed
   /// nobody since. A reassignment that ends raises the epoch under the same leader.
   std::optional<Epoch> leads_since_;
+  std::optional<Epoch> last_agreed_epoch_;
   std::int32_t min_isr_ = 1;
   ThrottledAs throttled_;
   Replication* replication_ = nullptr;

@@ -41,6 +41,7 @@ struct FetchedRecords {
   BytesView records;  // the last batch may be cut short
   Offset leader_high_watermark;
   Offset leader_log_start;
+  std::optional<Offset> leader_removal_bound = std::nullopt;  // nothing: the leader did not say
 };
 
 /// Whether the broker's throttled rates hold for its replica while it or its follower catches up.

@@ -43,6 +43,8 @@ class PartitionRecords {
   Offset log_start() const { return log_.earliest(); }
   Offset local_start() const { return log_.log_start(); }
   Offset log_end() const { return log_.log_end(); }
+  /// LogFiles::removal_bound(); nothing unless the log is compacted.
+  std::optional<Offset> removal_bound() const;
   Offset bound_of(storage::ReadBound bound) const { return log_.bound_of(bound); }
   log::EpochEnd epoch_end(Epoch epoch) const { return log_.epoch_end(epoch); }
   Epoch epoch_of(Offset offset) const { return log_.epochs().epoch_of(offset).value_or(no_epoch); }

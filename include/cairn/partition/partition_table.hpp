@@ -151,7 +151,8 @@ class PartitionTable {
   runtime::Task<> take_leadership(std::shared_ptr<Partition> partition,
                                   const metadata::Partition& state);
   bool started_clean() const;
-  runtime::Task<> remove_partition(Topic& topic, const TopicId& id, std::size_t index, Gone why);
+  runtime::Task<> remove_partition(Topic& topic, const TopicId& id, std::size_t index, Gone why,
+                                   storage::Removal removal);
   runtime::Task<> withhold_partition(Topic& topic, std::size_t index);
   void resign(const std::shared_ptr<Partition>& partition);
   void reconfigure(const metadata::Image& image, const metadata::Topic& topic);

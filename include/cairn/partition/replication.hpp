@@ -81,7 +81,7 @@ class Replication {
   ReplicaFetchers fetchers_;
   IsrChanges isr_changes_;
   Handovers handovers_;
-  CompactedCopies compacted_copies_{shard_.clock(), self_};
+  CompactedCopies compacted_copies_{self_};
   LogReporter log_reporter_;
   Repairs repairs_;
   StraySweeper strays_;

@@ -5,6 +5,7 @@
 // cache refers to no byte that has been removed. Owner: LogRecovery, then the PartitionLog.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -69,6 +70,11 @@ class LogFiles {
   bool may_have_gaps() const {
     return options_->cleaning.compact || clean_point_ || damage_.was_compacted();
   }
+  bool is_compacted() const { return options_->cleaning.compact || clean_point_; }
+  /// No tombstone or transaction marker at or above this offset was removed, here or on a replica
+  /// that supplied the batches. It is not stored, so it begins at the end of the opened log.
+  Offset removal_bound() const { return removal_bound_; }
+  void raise_removal_bound(Offset to) { removal_bound_ = std::max(removal_bound_, to); }
   /// For retention and the cleaner to write to. Most logs never have one, so it is created on use.
   status::LastCleanups& last_cleanups() const;
   /// Without the partition, and without the settings of the broker.
@@ -136,6 +142,7 @@ class LogFiles {
   ProducerSnapshots snapshots_;
   mutable PositionCache positions_;  // where recent reads ended
   std::optional<Offset> clean_point_;
+  Offset removal_bound_{0};
   mutable std::unique_ptr<status::LastCleanups> last_cleanups_;
   LogDamage damage_;
   RemoteExtent remote_;

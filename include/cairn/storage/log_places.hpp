@@ -58,7 +58,7 @@ struct LogKey {
 enum class Removal : std::uint8_t {
   topic_deleted,
   reassigned,
-  unproven,  // the metadata lacks it, and no record says why: it is kept as a stray
+  unproven,  // it may have records that no other replica has: it is kept as a stray
 };
 
 struct LogPlace {

@@ -192,6 +192,7 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   void set_clean_point(Offset offset) {
     if (offset <= log_end_) files_.set_clean_point(offset);
   }
+  void raise_removal_bound(Offset to) { files_.raise_removal_bound(to); }
 
  private:
   friend class LogReader;

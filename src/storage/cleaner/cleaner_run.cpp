@@ -97,10 +97,17 @@ runtime::Task<Result<log::CleaningRange>> CleaningRun::range_of(PartitionLog& lo
 Result<> CleaningRun::check_unchanged() const {
   const bool cut = log_->generation() != generation_ && !MUTANT("L32-cleaning");
   const bool patched = log_->damage().patches() != patches_;
-  if (!log_->usable() || cut || patched || log_->moving() || !log_->options().cleaning.compact) {
+  const bool is_awaited =
+      removes_expired_ && has_replica_behind() && !MUTANT("M3") && !MUTANT("K11");
+  if (!log_->usable() || cut || patched || is_awaited || log_->moving() ||
+      !log_->options().cleaning.compact) {
     return fail(ErrorCode::operation_not_attempted, Cause::log_changed);
   }
   return {};
+}
+
+bool CleaningRun::has_replica_behind() const {
+  return environment_.has_replica_behind && environment_.has_replica_behind(*log_);
 }
 
 runtime::Task<Result<>> CleaningRun::breathe(std::size_t bytes) {
@@ -189,6 +196,43 @@ runtime::Task<Result<>> CleaningRun::collect_keys(log::CleaningRange range) {
   }
   report_.to = keys.end();
   report_.map_utilization = map_->utilization();
+  // Records below the log start offset replace none that a consumer can read.
+  if (keys.end() <= log_->log_start() || MUTANT("K13")) co_return Result<>();
+  CO_TRY(co_await read_markers(keys));
+  if (const auto marker = keys.unexpected_abort()) co_return co_await restore_aborted(*marker);
+  co_return Result<>();
+}
+
+/// The transactions in the map began below the last stable offset, so their markers are committed.
+runtime::Task<Result<>> CleaningRun::read_markers(log::KeyCollector& keys) {
+  const Offset end = log_->high_watermark();
+  for (Offset at = keys.end(); keys.awaits_markers() && at < end;) {
+    const LogRead request{.offset = at};
+    const Result<LogSlice> slice = co_await log_->read(request);
+    if (code_of(slice) == ErrorCode::offset_out_of_range)  // the log start offset has advanced
+      co_return fail(ErrorCode::operation_not_attempted, Cause::log_changed);
+    if (!slice) co_return std::unexpected(slice.error());
+    if (slice->records.empty()) break;
+    record::BatchIterator batches(slice->records.view());
+    while (const auto batch = batches.next()) keys.take_marker(*batch);
+    at = slice->next_offset;
+    CO_TRY(co_await breathe(slice->records.size()));
+  }
+  co_return Result<>();
+}
+
+/// Aborted records in the map would replace committed ones. If the transaction index lacks the
+/// marker, this rebuilds the index and ends the run. An intact index may omit the records of a
+/// transaction that lie below the log start offset.
+runtime::Task<Result<>> CleaningRun::restore_aborted(Offset marker) {
+  const auto has_marker = [marker](const std::vector<log::AbortedTransaction>& aborted) {
+    return std::ranges::count(aborted, marker, &log::AbortedTransaction::last_offset) > 0;
+  };
+  CO_TRY(const auto indexed, co_await log_->aborted_transactions(marker, marker + 1));
+  if (has_marker(indexed)) co_return Result<>();
+  log_->files().segments()[log_->files().index_of(marker)]->transactions_lost = true;
+  CO_TRY(const auto rebuilt, co_await log_->aborted_transactions(marker, marker + 1));
+  if (has_marker(rebuilt)) co_return fail(ErrorCode::operation_not_attempted, Cause::log_changed);
   co_return Result<>();
 }
 
@@ -236,13 +280,12 @@ runtime::Task<Result<>> CleaningRun::clean_groups(log::CleaningRange range) {
   const std::int64_t now_ms = environment_.retention_time_ms();
   const std::int64_t step = std::max<std::int64_t>(environment_.now_ms() - now_ms, 0);
   const std::int64_t delay = std::min(log_options.cleaning.delete_retention_ms, INT64_MAX - step);
-  const bool is_awaited = environment_.has_replica_behind && environment_.has_replica_behind(*log_);
   log::BatchFilter filter(*map_,
                           {.clean_end = report_.to,
                            .first_uncleanable = range.first_uncleanable,
                            .now_ms = now_ms,
                            .delete_retention_ms = delay + step,
-                           .keeps_expired = is_awaited && !MUTANT("M3")},
+                           .keeps_expired = has_replica_behind() && !MUTANT("M3")},
                           transactions_);
   CO_TRY(auto producers, co_await last_of_producers(range.first_uncleanable));
   filter.set_producers(std::move(producers));
@@ -268,13 +311,28 @@ runtime::Task<Result<>> CleaningRun::clean_group(Segments group, Offset end,
   CleanedSegment cleaned(environment_, log_->health(), directory_, group.front()->base_offset);
   changed_ = group.size() > 1;
   Result<> done = co_await copy_group(group, end, filter, cleaned);
+  if (done) done = check_clean_point(filter);
   if (done && changed_) {
+    const std::optional<Offset> removal_end = filter.removal_end();
+    removes_expired_ = removal_end.has_value();
+    if (removal_end && !MUTANT("K10")) log_->raise_removal_bound(*removal_end);
     done = co_await swap_in(group, cleaned);
     if (done) co_return done;
   }
   // A .cleaned file that stayed would void the swaps of others behind it at a restart.
   if (log_->usable()) co_await cleaned.discard();
   co_return done;
+}
+
+/// Every tombstone below the clean point has a delete horizon. Otherwise the checkpoint is newer
+/// than the segments, and the tombstone would expire before the records that it deletes are gone.
+Result<> CleaningRun::check_clean_point(const log::BatchFilter& filter) {
+  const std::optional<Offset> end = filter.first_new_tombstone_end();
+  if (!end || *end > report_.from || MUTANT("K12")) return {};
+  logging::warn("the cleaner's checkpoint skips a tombstone, cleaning the whole log: partition={}",
+                log_->partition());
+  log_->set_clean_point(log_->files().first_base());
+  return fail(ErrorCode::operation_not_attempted, Cause::log_changed);
 }
 
 runtime::Task<Result<>> CleaningRun::copy_group(const Segments& group, Offset end,

@@ -34,6 +34,8 @@ class CleaningRun {
   runtime::Task<Result<>> collect_keys(log::CleaningRange range);
   runtime::Task<Result<bool>> collect_segment(std::shared_ptr<Segment> segment,
                                               std::uint64_t position, log::KeyCollector& keys);
+  runtime::Task<Result<>> read_markers(log::KeyCollector& keys);
+  runtime::Task<Result<>> restore_aborted(Offset marker);
   runtime::Task<Result<>> clean_groups(log::CleaningRange range);
   runtime::Task<Result<>> clean_group(Segments group, Offset end, log::BatchFilter& filter);
   runtime::Task<Result<>> copy_group(const Segments& group, Offset end, log::BatchFilter& filter,
@@ -42,6 +44,8 @@ class CleaningRun {
                                        CleanedSegment& cleaned);
   Result<bool> copy_batches(SegmentWalk& walk, log::BatchFilter& filter, CleanedSegment& cleaned,
                             std::uint32_t index_interval, std::size_t write_bytes);
+  Result<> check_clean_point(const log::BatchFilter& filter);
+  bool has_replica_behind() const;
   runtime::Task<Result<>> swap_in(const Segments& group, CleanedSegment& cleaned);
   runtime::Task<Result<>> rename_files(const Segments& group, const CleanedSegment& cleaned);
   runtime::Task<Result<>> remove_old_files(const Segments& group);
@@ -67,7 +71,8 @@ class CleaningRun {
   Segments segments_;                 // those that may be cleaned
   std::unique_ptr<log::OffsetMap> map_;
   log::CleanedTransactions transactions_;
-  bool changed_ = false;  // the group at hand is not what it was
+  bool changed_ = false;          // the group at hand is not what it was
+  bool removes_expired_ = false;  // a tombstone or a marker
   CleaningReport report_;
 };
 

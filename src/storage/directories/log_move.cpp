@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
+#include <cairn/log/compaction_gaps.hpp>
 #include <cairn/record/legacy.hpp>
 #include <cairn/storage/log_tiers.hpp>
 
@@ -109,6 +111,13 @@ runtime::Task<Result<>> LogMove::copy_some() {
   }
   const auto first = record::BatchView::parse(records);
   if (!first) co_return fail(ErrorCode::corrupt_message, "a batch in the log cannot be read");
+  if (may_miss_tombstones_ && log_->files().is_compacted() && !MUTANT("K9") &&
+      log::end_of_gaps(records, from, log_->files().removal_bound())) {
+    logging::info("removing records: directory={} reason=the copy may have missed tombstones",
+                  copy_->directory());
+    may_miss_tombstones_ = false;
+    co_return co_await restart_copy(*copy_, *log_, log_->log_start());
+  }
   CO_TRY(co_await copy_->health().check_room(log_->environment().disk, records.size()));
   // The cleaner may have left nothing where the log starts: the start stays where it is (I27).
   const Offset start = std::min(first->base_offset(), from);
@@ -136,6 +145,7 @@ runtime::Task<Result<>> LogMove::follow_truncation() {
     }
     if (shared && agreed >= copy_->log_end()) {
       generation_ = generation;
+      may_miss_tombstones_ = copy_->size() > 0;
     } else {
       CO_TRY(co_await copy_->truncate_to(agreed));
     }

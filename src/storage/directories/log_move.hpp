@@ -49,6 +49,8 @@ class LogMove {
 
   std::shared_ptr<PartitionLog> log_;
   std::shared_ptr<PartitionLog> copy_;
+  /// The copy has records from before a restart or a truncation of the log.
+  bool may_miss_tombstones_ = false;
   std::optional<std::uint64_t> generation_;  // of the log, when the copy was last seen to agree
   std::size_t copied_ = 0;                   // bytes of the last round
 };

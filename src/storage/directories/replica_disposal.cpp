@@ -6,6 +6,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/checkpoint.hpp>
+#include <cairn/metadata/image.hpp>
 #include <cairn/storage/strays.hpp>
 
 #include "ballast.hpp"
@@ -16,12 +17,18 @@ namespace {
 runtime::Task<Result<bool>> holds_data(runtime::Disk& disk, std::string path) {
   CO_TRY(const auto entries, co_await disk.list(path));
   for (const auto& entry : entries) {
-    if (!entry.name.ends_with(".log")) continue;
+    if (!entry.name.ends_with(".log") && !is_saved_segment(entry.name)) continue;
     std::string name = path + "/" + entry.name;
     CO_TRY(const auto status, co_await disk.stat(std::move(name)));
     if (status.size > 0) co_return true;
   }
   co_return false;
+}
+
+runtime::Task<bool> may_have_saved_segments(runtime::Disk& disk, std::string path) {
+  const auto entries = co_await disk.list(std::move(path));
+  co_return !entries ||
+      std::ranges::any_of(*entries, is_saved_segment, &runtime::DirectoryEntry::name);
 }
 
 runtime::Task<Result<TopicId>> read_topic_id(runtime::Disk& disk, std::string folder) {
@@ -84,6 +91,10 @@ runtime::Task<Result<std::string>> ReplicaDisposal::set_aside(TopicPartition par
 
 runtime::Task<Result<std::string>> ReplicaDisposal::remove(TopicPartition partition,
                                                            std::string path, Removal why) {
+  if (why == Removal::reassigned && !MUTANT("K3")) {
+    const bool has_saved = co_await may_have_saved_segments(environment_.disk, path);
+    if (has_saved) why = Removal::unproven;
+  }
   if (why != Removal::unproven) {
     logging::info("deleting a replica {}: directory={}",
                   why == Removal::reassigned ? "that was reassigned" : "of a deleted topic", path);
@@ -91,9 +102,8 @@ runtime::Task<Result<std::string>> ReplicaDisposal::remove(TopicPartition partit
   }
   CO_TRY(std::string stray, co_await set_aside(partition, path, log::DirectoryState::stray));
   logging::warn(
-      "a metadata snapshot no longer assigns {} to this broker, and may come from restored "
-      "metadata: renamed the directory to {}; it is deleted once a leader is found to have its "
-      "records",
+      "the metadata no longer assigns {} to this broker, but the replica may have records that no "
+      "other has: renamed the directory to {}; it is deleted once a leader is found to have them",
       partition, stray);
   co_return stray;
 }

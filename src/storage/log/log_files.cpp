@@ -50,6 +50,7 @@ void LogFiles::add(std::shared_ptr<Segment> segment) {
 LogFiles::Segments LogFiles::begin_with(std::shared_ptr<Segment> first) {
   positions_.forget();
   damage_.forget_from(no_offset);
+  removal_bound_ = first->base_offset;
   return std::exchange(segments_, {std::move(first)});
 }
 
@@ -117,6 +118,7 @@ runtime::Task<Result<Offset>> LogFiles::cut_from(Offset offset) {
   positions_.forget();  // some cached positions were truncated
   damage_.forget_from(end);
   if (clean_point_ && *clean_point_ > end) clean_point_ = end;
+  removal_bound_ = std::min(removal_bound_, end);
   co_return end;
 }
 
@@ -171,7 +173,7 @@ runtime::Task<Result<>> LogFiles::rename_to_deleted(std::shared_ptr<Segment> seg
 /// Syncs the directory between two segment removals, because a power loss may keep any subset of
 /// the unsynced changes. Recovery cannot detect a gap in a compacted log, so none may arise.
 runtime::Task<Result<>> LogFiles::settle_names() {
-  if (!options_->cleaning.compact && !clean_point_) co_return Result<>();
+  if (!is_compacted()) co_return Result<>();
   co_return co_await environment_.disk.sync_directory(directory_);
 }
 

@@ -56,7 +56,9 @@ runtime::Task<Result<std::vector<log::AbortedTransaction>>> LogReader::aborted(O
   for (std::size_t i = files_.index_of(from); i < segments.size(); ++i) {
     const Segment& segment = *segments[i];
     const SegmentIndexes* in_memory = segment.indexes_in_memory();
-    if (!segment.has_transaction_index && (!in_memory || in_memory->aborted.empty())) continue;
+    const bool has_entries =
+        segment.has_transaction_index || (in_memory && !in_memory->aborted.empty());
+    if (!has_entries && !segment.transactions_lost) continue;
     CO_TRY(auto indexes, co_await segments[i]->indexes(files_.directory()));
     const bool is_valid = co_await check_aborted(log_, indexes, from, upper_bound);
     if (!is_valid) segments[i]->transactions_lost = true;

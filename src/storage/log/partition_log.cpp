@@ -41,7 +41,9 @@ PartitionLog::PartitionLog(Environment& environment, DirectoryHealth& health,
       journal_(*this, {recovery_point_, epochs_, durable_, flush_turn_}, state.end),
       high_watermark_(state.start),
       settlement_(state.settlement),
-      durable_(state.durable) {}
+      durable_(state.durable) {
+  if (!MUTANT("K6")) files_.raise_removal_bound(log_end_);
+}
 
 PartitionLog::~PartitionLog() = default;
 

@@ -29,6 +29,15 @@ class ReplicaRemoval : public ::testing::Test {
     ASSERT_TRUE(
         node.stage().run(runtime::write_file(disk, segment, Bytes(), runtime::Durability::synced)));
     node.delete_topic("deleted");
+    move_away();
+    node.metadata().image.offset = Offset(200);
+    node.apply();
+    node.stage().world().run_for(5min);
+    EXPECT_EQ(node.table().size(), 0U);
+  }
+
+  /// Gives the partition to broker 2, in a new leader epoch.
+  void move_away() {
     protocol::PartitionChangeRecord change;
     change.topic_id = node.id_of("moved");
     change.partition_id = 0;
@@ -36,10 +45,6 @@ class ReplicaRemoval : public ::testing::Test {
     change.replicas = change.isr = std::vector<std::int32_t>{2};
     change.directories = std::vector<Uuid>{Uuid{9, 1002}};
     node.metadata().apply_all({{std::move(change), 2}});
-    node.metadata().image.offset = Offset(200);
-    node.apply();
-    node.stage().world().run_for(5min);
-    EXPECT_EQ(node.table().size(), 0U);
   }
 
   void set(const std::string& key, const std::string& value) {
@@ -79,6 +84,22 @@ TEST_F(ReplicaRemoval, keeps_the_replicas_that_only_a_snapshot_lacks_X2) {
     ASSERT_EQ(kept.size(), 1U) << topic;
     EXPECT_TRUE(kept.front().contains("-stray/")) << kept.front();
   }
+}
+
+TEST_F(ReplicaRemoval, keeps_a_replica_that_has_missed_an_election_K4) {
+  move_away();
+  remove_both(Offset(100));
+  ASSERT_EQ(segments_of("moved").size(), 1U);
+  EXPECT_TRUE(segments_of("moved").front().contains("-stray/"));
+}
+
+TEST_F(ReplicaRemoval, keeps_a_moved_replica_with_saved_records_K3) {
+  const std::string saved = segments_of("moved").front() + ".damaged-at-0";
+  ASSERT_TRUE(node.stage().run(runtime::write_file(node.stage().process().disk(), saved, Bytes(9),
+                                                   runtime::Durability::synced)));
+  remove_both(Offset(100));
+  ASSERT_EQ(segments_of("moved").size(), 1U);
+  EXPECT_TRUE(segments_of("moved").front().contains("-stray/"));
 }
 
 TEST_F(ReplicaRemoval, applies_a_longer_retention_to_a_withheld_replica_X6) {

@@ -45,6 +45,13 @@ Offset point(const Stand& stand, log::EpochEnd end) {
   return truncation_point(stand.epochs, Offset(stand.log_end), end);
 }
 
+TEST(Truncation, does_not_take_an_unknown_end_offset_for_an_empty_log_K14) {
+  Stand stand({{Epoch(1), Offset(0)}}, 20);
+  EXPECT_TRUE(std::holds_alternative<Wait>(stand.answer({.diverging = diverging(1, -1)})));
+  EXPECT_TRUE(
+      std::holds_alternative<AskAnew>(stand.state.on_range(Offset(0), no_offset, stand.log())));
+}
+
 TEST(Truncation, ends_where_both_logs_end_in_the_epoch) {
   const Stand stand({{Epoch(1), Offset(0)}, {Epoch(3), Offset(10)}}, 20);
   EXPECT_EQ(point(stand, diverging(3, 15)), Offset(15));

@@ -6,6 +6,7 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/partition/repairs.hpp>
+#include <cairn/replication/removal_bound.hpp>
 
 #include "near_replica.hpp"
 
@@ -15,6 +16,7 @@ namespace {
 using storage::ReadBound;
 
 constexpr std::int16_t first_version_from_followers = 11;
+constexpr std::int16_t first_version_with_tags = 12;
 constexpr std::int16_t first_version_with_replica_state = 15;
 constexpr std::int32_t consumer = -1;  // other negative IDs compare replicas
 
@@ -27,6 +29,14 @@ void describe(const FetchedPartition& one, PartitionReader::Data& data) {
   data.high_watermark = one.partition->high_watermark().value();
   data.last_stable_offset = one.partition->last_stable().value();
   data.log_start_offset = one.partition->records().log_start().value();
+}
+
+/// A follower that gets no bound assumes the high watermark, so one that keeps up needs none.
+/// REQUIRES: the records were read already, so that the bound covers a compaction during the read.
+void add_removal_bound(const FetchedPartition& one, PartitionReader::Data& data) {
+  const std::optional<Offset> bound = one.partition->records().removal_bound();
+  if (bound && one.what.fetch_offset < std::max(*bound, Offset(data.high_watermark)))
+    replication::set_removal_bound(data, *bound);
 }
 
 }  // namespace
@@ -199,6 +209,7 @@ runtime::Task<> PartitionReader::read_records(FetchedPartition& one, std::int64_
                                             .first_offset = transaction.first_offset.value()});
     }
   }
+  if (is_follower() && context_.version >= first_version_with_tags) add_removal_bound(one, data);
   data.records = std::move(slice->records);
 }
 
