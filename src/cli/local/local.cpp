@@ -33,6 +33,12 @@ Task<std::expected<std::optional<LocalCluster>, int>> local_cluster_in(Session& 
   }
   LocalNodes nodes(session, *cluster);
   for (const int id : cluster->ids()) {
+    // Without its process ID, a running node would count as stopped.
+    const auto file = co_await runtime::read_file(session.disk, cluster->pid_file(id));
+    if (!file && !runtime::is_not_found(file.error())) {
+      co_return std::unexpected(
+          refuse(fmt::format("cannot read {}: {}", cluster->pid_file(id), file.error().why)));
+    }
     const auto pid = co_await nodes.process_of_other_user(id);
     if (!pid) continue;
     fmt::print(stderr,

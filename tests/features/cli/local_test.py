@@ -126,6 +126,15 @@ def test_another_size_or_port_is_refused(local):
     assert len(set(local.pids().values())) == 3
 
 
+def test_a_node_with_an_unreadable_pid_file_does_not_count_as_stopped(local):
+    file, aside = local.directory / "node-1/pid", local.directory / "node-1/aside"
+    file.rename(aside)
+    file.symlink_to(file)  # unreadable even for root
+    done = subprocess.run(local.command("local", "stop", 1), text=True, capture_output=True, timeout=WAIT_SECONDS)
+    aside.replace(file)
+    assert done.returncode == 2 and "cannot read" in done.stderr, done
+
+
 def test_what_a_lost_node_leaves_is_named(local):
     victim = local.json("topic", "describe", "orders")[0]["partitions"][0]["leader"]
     pid = local.pids()[victim]
