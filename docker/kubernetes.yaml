@@ -62,7 +62,7 @@ spec:
           image: cairn
           imagePullPolicy: IfNotPresent
           # A rollout deletes a pod even while one with a lower number is down, so the node waits until the cluster can do
-          # without it. Once the Service is deleted, the whole cluster is meant to stop.
+          # without it. Once the Service is deleted, the whole cluster is meant to stop; a failure of DNS does not show that.
           lifecycle:
             preStop:
               exec:
@@ -70,9 +70,15 @@ spec:
                   - bash
                   - -c
                   - |
-                    while getent hosts "$POD_NAME.cairn" >/dev/null; do
-                      cairn cluster can-stop "$KAFKA_NODE_ID" --ignore-unavoidable --wait 25 --allow-if-down 20 >/proc/1/fd/2 2>&1
-                      (($? == 1)) || break
+                    exec >/proc/1/fd/2 2>&1
+                    resolves() { getent hosts "$1" >/dev/null; }
+                    while resolves "$POD_NAME.cairn" || ! resolves kubernetes.default.svc || resolves "$POD_NAME.cairn"; do
+                      output=$(cairn --bootstrap localhost:9092,cairn:9092 cluster can-stop "$KAFKA_NODE_ID" \
+                        --ignore-unavoidable --wait 25 --allow-if-down 20 2>&1)
+                      code=$?
+                      echo "$output"
+                      [[ $code != 0 && $output != *"there is no node"* ]] || break
+                      output=$(cairn cluster --help) && [[ $output != *can-stop* ]] && break  # an older image
                       sleep 1
                     done
           env:

@@ -17,6 +17,14 @@ api() {
     "${@:2}" --header @- "https://kubernetes.default.svc$1" <<<"Authorization: Bearer $(<$account/token)"
 }
 
+# The address of the bootstrap Service identifies an installation of the release.
+known_address=/tmp/service-address
+service_address() { getent hosts "$(setting '"\(.name).\(.domain)"')" | cut --delimiter ' ' --fields 1 | sort; }
+record_service_address() {
+  local address
+  if address=$(service_address); then echo "$address" >$known_address; fi
+}
+
 # await WHAT COMMAND...: repeats the command until it succeeds, and says every 10 s what it waits for.
 await() {
   local what=$1 said=-10

@@ -67,6 +67,7 @@ if [ "$(setting .security)" != PLAINTEXT ]; then
   for name in "${hosts[@]}"; do await "a certificate that covers $name" is_certified "$name"; done
 fi
 
+record_service_address
 KAFKA_NODE_ID=$(($(setting ".pools.$POOL.firstId") + index))
 export KAFKA_NODE_ID KAFKA_PROCESS_ROLES=$roles KAFKA_LISTENERS=$listeners KAFKA_ADVERTISED_LISTENERS=$advertised
 exec /usr/local/lib/cairn/run --config $chart/cairn.yaml
