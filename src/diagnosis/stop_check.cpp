@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/mutant.hpp>
 #include <cairn/diagnosis/partition_verdict.hpp>
 #include <cairn/diagnosis/stop_check.hpp>
 
@@ -17,60 +18,79 @@ std::vector<BrokerId> still_running(std::vector<BrokerId> ids, const Stopping& s
   return ids;
 }
 
-bool responds(const ClusterStatus& status, BrokerId id) {
-  return !status.silent.contains(id) &&
-         std::ranges::count(status.cluster.brokers, id, &client::BrokerNode::id) > 0;
+bool lists_broker(const std::vector<client::BrokerNode>& brokers, BrokerId id) {
+  return std::ranges::count(brokers, id, &client::BrokerNode::id) > 0;
 }
 
-/// A replica stays in the ISR on such a disk only while no better one exists.
-bool has_unwritable_disk(const StorageStatus& storage, BrokerId id) {
-  return std::ranges::any_of(storage.directories, [id](const status::Directory& one) {
-    return one.broker == id && one.holds_partitions &&
-           (one.state == log::DiskState::stalled || one.state == log::DiskState::full);
-  });
+/// Metadata omits a running broker that lacks the command's listener, also as a partition's leader.
+bool runs_without_listener(const StopFacts& facts, BrokerId id) {
+  const client::ClusterDescription& cluster = facts.status.cluster;
+  return !lists_broker(cluster.brokers, id) && !lists_broker(cluster.fenced, id) &&
+         facts.status.quorum && facts.follows_metadata(id);
+}
+
+/// A broker stays in the ISR for seconds after it has failed, and on a faulty disk for as long as
+/// no better replica exists.
+bool can_take_writes(const StopFacts& facts, BrokerId id, const TopicPartition& partition) {
+  const ClusterStatus& status = facts.status;
+  if (status.silent.contains(id) || !lists_broker(status.cluster.brokers, id)) return false;
+  if (!facts.follows_metadata(id)) return false;
+  const status::DamagedReplica* const damage = status.storage.damage(id, partition);
+  if (damage != nullptr && damage->first_corrupt != no_offset) return false;
+  const auto writable = facts.writable.find(id);
+  return (writable != facts.writable.end() && writable->second.contains(partition)) ||
+         MUTANT("STOP2");
+}
+
+/// The last known metadata may be old, so the broker's address must confirm that it is down.
+bool was_down_before(const StopFacts& facts, BrokerId id) {
+  const ClusterStatus& status = facts.status;
+  if (MUTANT("STOP3") && status.silent.contains(id)) return true;
+  return lists_broker(status.cluster.fenced, id) && facts.refusing.contains(id) && status.quorum &&
+         !status.quorum->voters.empty() &&
+         std::ranges::count(status.quorum->voters, id, &client::QuorumReplica::id) == 0;
 }
 
 std::optional<StopRisk> quorum_risk(const ClusterStatus& status,
                                     const client::QuorumDescription& quorum,
-                                    const Stopping& stopping) {
-  constexpr std::int64_t longest_lag_ms = 1'500;  // voters fetch every half second
-  std::int64_t latest = 0;
-  for (const client::QuorumReplica& voter : quorum.voters)
-    latest = std::max(latest, voter.last_fetch);
+                                    const std::set<BrokerId>& fetching, const Stopping& stopping) {
+  const auto votes = [&](BrokerId id) {
+    return fetching.contains(id) && !(MUTANT("STOP1") && status.silent.contains(id));
+  };
+  if (std::ranges::none_of(stopping, votes)) return std::nullopt;
   std::vector<BrokerId> voters, working;
   for (const client::QuorumReplica& voter : quorum.voters) {
     voters.push_back(voter.id);
-    const bool is_fenced =
-        std::ranges::count(status.cluster.fenced, voter.id, &client::BrokerNode::id) > 0;
-    const bool keeps_up = voter.last_caught_up + longest_lag_ms >= latest &&
-                          !status.silent.contains(voter.id) &&
-                          (!is_fenced || stopping.contains(voter.id));
-    if (voter.id == quorum.leader || keeps_up) working.push_back(voter.id);
+    // Such a node may be shutting down.
+    const bool is_doubtful =
+        status.silent.contains(voter.id) || lists_broker(status.cluster.fenced, voter.id);
+    if (voter.id == quorum.leader || (votes(voter.id) && !is_doubtful)) working.push_back(voter.id);
   }
   StopRisk risk{.kind = StopRisk::Kind::quorum,
                 .remaining = still_running(working, stopping),
                 .required = voters.size() / 2 + 1};
-  if (risk.remaining.size() >= risk.required || risk.remaining == working) return std::nullopt;
+  if (risk.remaining.size() >= risk.required) return std::nullopt;
   risk.is_unavoidable = risk.remaining == still_running(voters, stopping);
   return risk;
 }
 
-std::optional<StopRisk> partition_risk(const ClusterStatus& status,
-                                       const std::set<BrokerId>& working, const std::string& topic,
+std::optional<StopRisk> partition_risk(const StopFacts& facts, const std::string& topic,
                                        const client::PartitionMetadata& partition,
                                        const Stopping& stopping) {
+  const ClusterStatus& status = facts.status;
   const TopicPartition id{topic, partition.index};
-  const auto serves = [&](BrokerId one) { return stopping.contains(one) && working.contains(one); };
-  if (partition.leader == no_broker || std::ranges::none_of(partition.isr, serves))
+  const auto stops = [&](BrokerId one) {
+    return stopping.contains(one) && !(MUTANT("STOP1") && status.silent.contains(one));
+  };
+  const auto may_lead = [&facts](BrokerId one) { return runs_without_listener(facts, one); };
+  if (std::ranges::none_of(partition.isr, stops)) return std::nullopt;
+  if (partition.leader == no_broker && std::ranges::none_of(partition.isr, may_lead))
     return std::nullopt;
   const PartitionVerdict verdict = verdict_of(status, status.storage, topic, partition);
   StopRisk risk{.partition = id,
                 .remaining = still_running(partition.isr, stopping),
                 .required = verdict.required};
-  std::erase_if(risk.remaining, [&](BrokerId one) {
-    const status::DamagedReplica* const damage = status.storage.damage(one, id);
-    return !working.contains(one) || (damage != nullptr && damage->first_corrupt != no_offset);
-  });
+  std::erase_if(risk.remaining, [&](BrokerId one) { return !can_take_writes(facts, one, id); });
   if (risk.remaining.size() >= risk.required) return std::nullopt;
   if (!risk.remaining.empty()) risk.kind = StopRisk::Kind::under_min_isr;
   const std::size_t others = still_running(verdict.settled, stopping).size();
@@ -81,20 +101,22 @@ std::optional<StopRisk> partition_risk(const ClusterStatus& status,
 }
 
 /// A move can end at any moment, so the replicas that it leaves must survive the stop as well.
-std::optional<StopRisk> risk_after_move(const ClusterStatus& status,
-                                        const std::set<BrokerId>& working, const std::string& topic,
+std::optional<StopRisk> risk_after_move(const StopFacts& facts, const std::string& topic,
                                         const client::PartitionMetadata& present,
                                         const Stopping& stopping) {
+  const ClusterStatus& status = facts.status;
   const auto move = status.moves.find({topic, present.index});
   if (move == status.moves.end()) return std::nullopt;
   client::PartitionMetadata partition = present;
-  const auto is_usable = [&working](BrokerId id) { return working.contains(id); };
-  if (!std::ranges::all_of(move->second.adding, is_usable)) return std::nullopt;
+  const auto may_join = [&](BrokerId id) {
+    return lists_broker(status.cluster.brokers, id) || runs_without_listener(facts, id);
+  };
+  if (!std::ranges::all_of(move->second.adding, may_join)) return std::nullopt;
   for (const BrokerId id : move->second.removing) std::erase(partition.isr, id);
   for (const BrokerId id : move->second.adding) {
     if (std::ranges::count(partition.isr, id) == 0) partition.isr.push_back(id);
   }
-  std::optional<StopRisk> risk = partition_risk(status, working, topic, partition, stopping);
+  std::optional<StopRisk> risk = partition_risk(facts, topic, partition, stopping);
   if (!risk) return risk;
   std::vector<BrokerId> target = move->second.replicas;
   for (const BrokerId id : move->second.removing) std::erase(target, id);
@@ -102,32 +124,55 @@ std::optional<StopRisk> risk_after_move(const ClusterStatus& status,
   return risk;
 }
 
+std::string why_quorum_is_unknown(const StopFacts& facts) {
+  const ClusterStatus& status = facts.status;
+  if (code_of(status.quorum) == ErrorCode::unsupported_version) return {};
+  if (!status.quorum)
+    return fmt::format("the controller quorum is unknown: {}", status.quorum.error().message());
+  if (status.is_as_last_known())
+    return "the controller quorum has no leader, so no other replica could take over";
+  if (!facts.followers)
+    return fmt::format("the working voters are unknown: {}", facts.followers.error().message());
+  // A leader that was replaced still responds for a moment, and sees the others as down.
+  if (2 * facts.followers->voters.size() <= status.quorum->voters.size() && !MUTANT("STOP4"))
+    return fmt::format("no majority of the voters follows quorum leader {}", status.quorum->leader);
+  return {};
+}
+
 }  // namespace
 
-std::vector<StopRisk> stop_risks(const ClusterStatus& status, const Stopping& stopping) {
+bool StopFacts::follows_metadata(BrokerId id) const {
+  if (code_of(status.quorum) == ErrorCode::unsupported_version) return true;
+  return followers && followers->nodes.contains(id);
+}
+
+std::string why_state_is_unknown(const StopFacts& facts) {
+  if (std::string why = why_quorum_is_unknown(facts); !why.empty()) return why;
+  if (!facts.source || (!facts.follows_metadata(*facts.source) && !MUTANT("STOP5")))
+    return "the state of the partitions is unknown: no reachable broker has current metadata";
+  for (const client::TopicMetadata& topic : facts.status.topics) {
+    if (topic.error != ErrorCode::none || !facts.status.min_isr.contains(topic.name))
+      return fmt::format("the partitions or settings of topic {} are unknown", topic.name);
+  }
+  return {};
+}
+
+std::vector<StopRisk> stop_risks(const StopFacts& facts, const Stopping& stopping) {
+  const ClusterStatus& status = facts.status;
   std::vector<StopRisk> risks;
-  if (status.is_as_last_known()) {
-    const auto is_silent = [&status](BrokerId id) { return status.silent.contains(id); };
-    const auto is_down = [&](BrokerId id) {
-      return is_silent(id) ||
-             std::ranges::count(status.cluster.fenced, id, &client::BrokerNode::id) > 0;
-    };
-    if (!std::ranges::all_of(stopping, is_down)) risks.push_back({StopRisk::Kind::unknown_state});
+  if (std::string why = why_state_is_unknown(facts); !why.empty()) {
+    if (!std::ranges::all_of(stopping, [&](BrokerId id) { return was_down_before(facts, id); }))
+      risks.push_back({.kind = StopRisk::Kind::unknown_state, .why_unknown = std::move(why)});
     return risks;
   }
   if (status.quorum) {
-    if (auto risk = quorum_risk(status, *status.quorum, stopping))
+    if (auto risk = quorum_risk(status, *status.quorum, facts.followers->voters, stopping))
       risks.push_back(*std::move(risk));
-  }
-  std::set<BrokerId> working;
-  for (const client::BrokerNode& broker : status.cluster.brokers) {
-    if (responds(status, broker.id) && !has_unwritable_disk(status.storage, broker.id))
-      working.insert(broker.id);
   }
   for (const client::TopicMetadata& topic : status.topics) {
     for (const client::PartitionMetadata& partition : topic.partitions) {
-      auto risk = partition_risk(status, working, topic.name, partition, stopping);
-      if (!risk) risk = risk_after_move(status, working, topic.name, partition, stopping);
+      auto risk = partition_risk(facts, topic.name, partition, stopping);
+      if (!risk) risk = risk_after_move(facts, topic.name, partition, stopping);
       if (risk) risks.push_back(*std::move(risk));
     }
   }
@@ -136,6 +181,13 @@ std::vector<StopRisk> stop_risks(const ClusterStatus& status, const Stopping& st
                       one.partition);
   });
   return risks;
+}
+
+bool is_cluster_down(std::span<const Result<>> contacts) {
+  const auto is_refused = [](const Result<>& contact) {
+    return !contact && (has_cause(contact.error(), Cause::refused) || MUTANT("STOP6"));
+  };
+  return contacts.size() >= 2 && std::ranges::all_of(contacts, is_refused);
 }
 
 std::string_view to_string(StopRisk::Kind kind) {
@@ -148,7 +200,7 @@ std::string describe(const StopRisk& risk) {
   const char* const always = risk.is_unavoidable ? ", even with all other nodes working" : "";
   switch (risk.kind) {
     case StopRisk::Kind::unknown_state:
-      return "the controller quorum has no leader, so no other replica could take over";
+      return risk.why_unknown;
     case StopRisk::Kind::quorum:
       return fmt::format(
           "the controller quorum would stop: it needs {} of its voters, and keeps {}{}",

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn cluster can-stop: exit code 0 if the nodes may be stopped now, and 1 if not.
+// cairn cluster can-stop: exit code 0 if the nodes may be stopped now, and 1 if not or
+// unknown.
 #include <algorithm>
 
 #include <fmt/ranges.h>
 
-#include <cairn/diagnosis/stop_check.hpp>
+#include <cairn/survey/stop_surveyor.hpp>
 
 #include "cluster_commands.hpp"
 #include "core/diagnosis.hpp"
 #include "core/output.hpp"
-#include "voter_probe.hpp"
 
 namespace cairn::cli {
 namespace {
@@ -29,11 +29,9 @@ struct CanStopArguments {
 struct StopAnswer {
   std::set<BrokerId> nodes = {};
   std::vector<StopRisk> risks = {};
+  Silent unchecked = {};
   bool is_cluster_down = false;  // for as long as --allow-if-down requires
 
-  bool is_state_known() const {
-    return risks.empty() || risks.front().kind != StopRisk::Kind::unknown_state;
-  }
   bool allows(const CanStopArguments& arguments) const {
     return is_cluster_down || std::ranges::all_of(risks, [&arguments](const StopRisk& risk) {
              return risk.is_unavoidable && arguments.ignores_unavoidable;
@@ -42,8 +40,9 @@ struct StopAnswer {
 };
 
 /// A misspelled name would stop nothing, and so get a yes. Fails with invalid_config.
-Result<std::set<BrokerId>> chosen_nodes(const ClusterStatus& status,
+Result<std::set<BrokerId>> chosen_nodes(const diagnosis::StopFacts& facts,
                                         const CanStopArguments& arguments) {
+  const ClusterStatus& status = facts.status;
   std::set<BrokerId> known, chosen;
   std::map<std::string, std::vector<BrokerId>> racks;
   for (const auto* brokers : {&status.cluster.brokers, &status.cluster.fenced}) {
@@ -58,7 +57,7 @@ Result<std::set<BrokerId>> chosen_nodes(const ClusterStatus& status,
     }
   }
   for (const std::int32_t id : arguments.ids) {
-    if (!known.contains(BrokerId(id)) && !status.is_as_last_known())
+    if (!known.contains(BrokerId(id)) && why_state_is_unknown(facts).empty())
       return invalid(
           fmt::format("there is no node {}; the nodes are {}", id, fmt::join(known, ", ")));
     chosen.emplace(id);
@@ -74,50 +73,23 @@ Result<std::set<BrokerId>> chosen_nodes(const ClusterStatus& status,
   return chosen;
 }
 
-/// Metadata omits the topics that the user may not describe, and one of them could suffer.
-Task<Result<>> check_all_topics_visible(client::Admin& admin, ClusterStatus status) {
-  std::erase_if(status.cluster.brokers, [&status](const client::BrokerNode& one) {
-    return status.silent.contains(one.id);
-  });
-  CO_TRY(const auto hidden, co_await survey::query_hidden_topics(admin, status));
-  const bool has_settings = std::ranges::all_of(status.topics, [&status](const auto& topic) {
-    return topic.partitions.empty() || status.min_isr.contains(topic.name);
-  });
-  if (hidden.empty() && has_settings) co_return Result<>();
-  co_return fail(ErrorCode::topic_authorization_failed,
-                 "the command needs the Describe and DescribeConfigs permissions on all topics");
-}
-
-/// Brokers were probed already, so this concerns dedicated controllers.
-Task<Result<>> add_silent_voters(client::Admin& admin, ClusterStatus& status,
-                                 std::set<BrokerId> skipped) {
-  if (!status.quorum) co_return Result<>();
-  for (const client::BrokerNode& broker : status.cluster.brokers) skipped.insert(broker.id);
-  CO_TRY(const auto idle, co_await find_idle_voters(admin, *status.quorum, std::move(skipped)));
-  for (const BrokerId id : idle) status.silent.emplace(id, "it does not fetch");
-  co_return Result<>();
-}
-
-Task<Result<StopAnswer>> ask_can_stop(Session& session, const Globals& globals,
-                                      const CanStopArguments& arguments,
-                                      survey::Surveyor& surveyor) {
-  const survey::Selection selection{.reports = true};
-  CO_TRY(auto seen, co_await surveyor.survey_status(selection));
-  ClusterStatus& status = seen.status;
-  if (code_of(status.quorum) == ErrorCode::cluster_authorization_failed) {
-    co_return fail(ErrorCode::cluster_authorization_failed,
-                   "the command needs the Describe permission on the cluster");
-  }
-  StopAnswer answer;
-  CO_TRY(answer.nodes, chosen_nodes(status, arguments));
-  status.silent = co_await find_silent(session, globals, status.cluster.brokers);
-  answer.risks = diagnosis::stop_risks(status, answer.nodes);
-  if (answer.allows(arguments) && !status.is_as_last_known()) {
-    CO_TRY(co_await add_silent_voters(surveyor.admin(), status, answer.nodes));
-    answer.risks = diagnosis::stop_risks(status, answer.nodes);
-    CO_TRY(co_await check_all_topics_visible(surveyor.admin(), std::move(status)));
-  }
+Task<Result<StopAnswer>> ask_can_stop(const CanStopArguments& arguments,
+                                      survey::StopSurveyor& surveyor) {
+  CO_TRY(const diagnosis::StopFacts facts, co_await surveyor.survey());
+  StopAnswer answer{.unchecked = facts.status.silent};
+  CO_TRY(answer.nodes, chosen_nodes(facts, arguments));
+  answer.risks = diagnosis::stop_risks(facts, answer.nodes);
   co_return answer;
+}
+
+const char* remedy_for(const StopRisk& risk) {
+  if (risk.kind == StopRisk::Kind::unknown_state)
+    return "start the controllers that are down; `cairn doctor` shows what is missing";
+  return risk.is_unavoidable
+             ? "waiting does not help: add replicas or voters, move them, or accept the outage "
+               "with --ignore-unavoidable"
+             : "start the nodes that are down, free space on full disks, and wait with --wait; "
+               "`cairn doctor` shows what is missing";
 }
 
 void print_stop_json(const StopAnswer& answer, const CanStopArguments& arguments) {
@@ -145,7 +117,8 @@ void print_stop_json(const StopAnswer& answer, const CanStopArguments& arguments
 
 void print_stop_text(const StopAnswer& answer, const CanStopArguments& arguments) {
   constexpr std::size_t few = 10;
-  if (answer.is_cluster_down) return say("yes: the cluster is down, so nothing can get worse\n");
+  if (answer.is_cluster_down)
+    return say("yes: the cluster is down; all of its known addresses refuse connections\n");
   const bool allows = answer.allows(arguments);
   const std::string nodes = name_all("node", {answer.nodes.begin(), answer.nodes.end()});
   say("{}: {} {} be stopped now\n", allows ? "yes" : "NO", nodes, allows ? "may" : "should not");
@@ -155,31 +128,28 @@ void print_stop_text(const StopAnswer& answer, const CanStopArguments& arguments
   if (shown < answer.risks.size())
     say("  and {} more: use --all to list them\n", answer.risks.size() - shown);
   if (allows) return;
-  say("{}\n",
-      answer.risks.front().is_unavoidable
-          ? "waiting does not help: add replicas or voters, move them, or accept the outage "
-            "with --ignore-unavoidable"
-          : "start the nodes that are down, and wait with --wait; `cairn doctor` shows "
-            "what is missing");
+  if (!answer.unchecked.empty()) say("{}\n", describe_silent(answer.unchecked));
+  say("{}\n", remedy_for(answer.risks.front()));
 }
 
-Task<int> can_stop(Session& session, Globals globals, CanStopArguments arguments,
-                   survey::Surveyor& surveyor) {
+Task<int> can_stop(Session& session, Globals globals, CanStopArguments arguments) {
+  survey::StopSurveyor surveyor(session.shard, session.network, globals.client_options());
   runtime::Clock& clock = session.shard.clock();
   const Instant deadline = clock.now() + duration_of(arguments.wait_seconds);
   Progress progress(globals.errors_go_to_terminal);
-  Instant last_known = clock.now();
+  Instant down_since = clock.now();
   Result<StopAnswer> answer;
   for (;;) {
-    answer = co_await ask_can_stop(session, globals, arguments, surveyor);
+    answer = co_await ask_can_stop(arguments, surveyor);
     const ErrorCode code = code_of(answer);
     if (code == ErrorCode::invalid_config) co_return refuse(std::string(answer.error().message()));
     if (code == ErrorCode::cluster_authorization_failed ||
         code == ErrorCode::topic_authorization_failed)
       break;
-    if (answer && answer->is_state_known()) last_known = clock.now();
-    if (arguments.down_seconds > 0 &&
-        clock.now() - last_known >= duration_of(arguments.down_seconds))
+    const bool is_down = diagnosis::is_cluster_down(surveyor.contacts());
+    if (!is_down) down_since = clock.now();
+    if (is_down && arguments.down_seconds > 0 &&
+        clock.now() - down_since >= duration_of(arguments.down_seconds))
       answer = StopAnswer{.is_cluster_down = true};
     if ((answer && answer->allows(arguments)) || clock.now() >= deadline) break;
     progress.show(clock.now(), "waiting: " + (answer ? describe(answer->risks.front())
@@ -200,7 +170,7 @@ void add_cluster_can_stop(CLI::App& cluster, Program& program) {
   auto* command = add_command(
       cluster, "can-stop",
       "Check that nodes can be stopped now without stopping writes or the quorum; exit code 0 if "
-      "so, 1 if not",
+      "so, 1 if not or unknown",
       "cairn cluster can-stop 2 --wait 300\n  cairn cluster can-stop --rack eu-west-1a");
   command->add_option("ID", arguments->ids, "The node.id of each broker or controller")
       ->delimiter(',')
@@ -218,8 +188,8 @@ void add_cluster_can_stop(CLI::App& cluster, Program& program) {
                     "Accept an outage that no waiting prevents, as of a topic with one replica");
   command
       ->add_option("--allow-if-down", arguments->down_seconds,
-                   "Say yes once the cluster has not responded, or has had no controller, for this "
-                   "many seconds")
+                   "Say yes once all bootstrap addresses, at least two, and all known brokers have "
+                   "refused connections for this many seconds; list every broker in --bootstrap")
       ->check(positive)
       ->needs(wait);
   command->add_flag("--all", arguments->all, "List all partitions, not only the first ten");
