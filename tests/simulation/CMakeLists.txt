@@ -21,7 +21,8 @@ add_executable(cairn_simulate simulate.cpp run.cpp plan.cpp node.cpp nemesis.cpp
   balancer_probe.cpp stray_probe.cpp sim_bucket.cpp tiered_scene.cpp
   operator_run.cpp operator_plan.cpp operator_clients.cpp record_ledger.cpp metadata_watch.cpp store_nemesis.cpp
   stored_segments.cpp read_back.cpp cluster_copy.cpp operator_incidents.cpp
-  twin_run.cpp twin_plan.cpp twin_clients.cpp backup_scene.cpp backup_clients.cpp backup_checkers.cpp)
+  twin_run.cpp twin_plan.cpp twin_clients.cpp backup_scene.cpp backup_clients.cpp backup_checkers.cpp
+  stop_trial.cpp)
 target_link_libraries(cairn_simulate PRIVATE cairn_world cairn_archive cairn_server cairn_client cairn_runtime_asio GTest::gtest)
 target_include_directories(cairn_simulate PRIVATE ${PROJECT_SOURCE_DIR})
 cairn_precompile(cairn_simulate ON)
@@ -104,7 +105,7 @@ cairn_long_simulation(storage 1000 --kind storage)
 # A search ends at its first find. The limit is generous, because any change moves the seeds: D6 needs about 200.
 cairn_long_simulation(mutants --most 1000 --mutants
   G2,G6,J3,J5,J9,L10,L27-end,L28-rename,L31,L33-sequence,L33-swap-readers,L33-tombstone,L34,L35,L39,L39-hole)
-cairn_long_simulation(operator_mutants --most 1000 --mutants P3,P4,P5,P6,P7,P8,P9,P12,U19,U23,U25,U27)
+cairn_long_simulation(operator_mutants --most 1000 --mutants P3,P4,P5,P6,P7,P8,P9,P12,STOP1,U19,U23,U25,U27)
 cairn_long_simulation(backup_mutants --most 1000 --seconds 15 --mutants B1,B4,B5,B6,B7,B8)
 cairn_long_simulation(disk_mutants --most 1000 --seconds 15 --mutants D1,D2,D3,D4,D5,D6,D8,D9,D10,D11,D13)
 

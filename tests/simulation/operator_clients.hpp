@@ -31,6 +31,8 @@ class OperatorClients {
 
   /// Runs the cluster until the requests have ended.
   void send(const Requests& requests);
+  /// Returns false if `is_done` does not come true within a minute.
+  bool repeat(const Requests& requests, const std::function<bool()>& is_done);
   /// Repeats the change until the metadata has it. An empty topic means the whole cluster, and an
   /// empty value the default.
   bool configure(const std::string& topic, const std::map<std::string, std::string>& settings);
@@ -50,7 +52,6 @@ class OperatorClients {
   runtime::Task<> produce(world::Process& process);
   runtime::Task<> operate(world::Process& process);
   bool create(const std::string& topic, const Settings& settings);
-  bool repeat(const Requests& requests, const std::function<bool()>& is_done);
   std::string draw_topic();
   std::optional<TopicPartition> draw_partition(const std::string& topic);
 

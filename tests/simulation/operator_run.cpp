@@ -11,6 +11,7 @@
 #include "operator_incidents.hpp"
 #include "read_back.hpp"
 #include "src/partition/remote_log.hpp"
+#include "stop_trial.hpp"
 #include "store_nemesis.hpp"
 
 namespace cairn::simulation {
@@ -47,7 +48,7 @@ class OperatorRun {
     const Instant began = world_.now();
     if (start() && misbehave() && recover() && play_incident() && rebuild_metadata() &&
         empty_disks() && read_back())
-      copy_ ? hand_over_store() : check_leaks();
+      copy_ ? hand_over_store() : check_leaks() && stop_nodes();
     RunResult result{.violations = violations(),
                      .trace_hash = world_.trace_hash(),
                      .virtual_time = world_.now() - began,
@@ -164,6 +165,14 @@ class OperatorRun {
     if (plan_.awaits_deletions && !await("I50", 3min, [this] { return obsolete_segment(); }))
       return false;
     return delete_topics() && await("I50", 2min, [this] { return remaining_object(); });
+  }
+
+  /// I70. After a loss of metadata the tiered topics still exist, and may never be in sync.
+  bool stop_nodes() {
+    if (cluster_.size() < 3 || watch_.has_lost_events()) return true;
+    StopTrial trial(world_, cluster_, clients_);
+    return require(trial.create_topic(), "creating the topic for the stops") &&
+           await("I29", 1min, [this] { return unsettled(); }) && accept(trial.run());
   }
 
   /// I58.
