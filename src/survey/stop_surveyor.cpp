@@ -57,12 +57,20 @@ std::set<TopicPartition> writable_replicas(const protocol::DescribeLogDirsRespon
 Task<> add_disks(Inquiry& inquiry, BrokerId id, Result<>& outcome) {
   std::vector<std::string> keys = {std::string(config::status_node_key)};
   auto report = co_await query_report(inquiry.cluster, id, std::move(keys));
-  if (!report) {
+  if (!report && code_of(report) != ErrorCode::cluster_authorization_failed) {
     outcome = std::unexpected(report.error());
     co_return;
   }
-  inquiry.facts.brokers[id].report = *std::move(report);
+  diagnosis::BrokerFacts& broker = inquiry.facts.brokers[id];
+  const bool has_report = report.has_value();
+  if (has_report) broker.report = *std::move(report);
   outcome = co_await add_directories(inquiry, id);
+  if (has_report) co_return;
+  // The report needs DescribeConfigs. Without it, only ample space shows that a disk is not full.
+  for (const diagnosis::DirectoryFacts& one : broker.directories) {
+    if (one.total_bytes <= 0 || one.is_low())
+      broker.report.full_directories.push_back({.path = one.path});
+  }
 }
 
 Task<Result<>> add_all_disks(Inquiry& inquiry, StopFacts& facts) {
@@ -245,7 +253,7 @@ Task<Result<StopFacts>> StopSurveyor::survey() {
   if (const auto& cluster = inquiry.best_view().cluster) known_brokers_ = cluster->brokers;
   if (code_of(facts) != ErrorCode::cluster_authorization_failed) co_return facts;
   co_return fail(ErrorCode::cluster_authorization_failed,
-                 "the command needs the Describe and DescribeConfigs permissions on the cluster");
+                 "the command needs the Describe permission on the cluster");
 }
 
 }  // namespace cairn::survey

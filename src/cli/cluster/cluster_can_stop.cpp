@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn cluster can-stop: exit code 0 if the nodes may be stopped now, and 1 if not or
-// unknown.
+// cairn cluster can-stop: exit code 0 if the nodes may be stopped now, and 1 if not or unknown.
 #include <algorithm>
 
 #include <fmt/ranges.h>
@@ -158,6 +157,11 @@ Task<int> can_stop(Session& session, Globals globals, CanStopArguments arguments
       break;
   }
   progress.clear();
+  if (!answer && arguments.down_seconds > 0 && surveyor.contacts().size() == 1) {
+    fmt::print(stderr,
+               "cairn: one address cannot show that the cluster is down; for --allow-if-down, "
+               "list every broker in --bootstrap\n");
+  }
   if (!answer) co_return report(globals, "check the nodes", answer.error());
   globals.json ? print_stop_json(*answer, arguments) : print_stop_text(*answer, arguments);
   co_return answer->allows(arguments) ? 0 : 1;

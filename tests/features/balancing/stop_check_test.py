@@ -64,7 +64,8 @@ def test_a_node_that_only_the_command_cannot_reach_is_needed(cluster, cli):
     operator(*CAN_STOP, 3, "--wait", WAIT_SECONDS)
 
 
-@pytest.mark.cluster(size=1, start=False, **REPLICATED, **CONTROLLED)
+@pytest.mark.cluster(size=1, start=False, **REPLICATED, **CONTROLLED, allow_everyone_if_no_acl_found="true",
+                     authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer")
 def test_a_full_directory_counts_only_for_its_own_replicas(cluster):
     if not private_mounts():
         skip("needs root")
@@ -93,6 +94,15 @@ def test_a_full_directory_counts_only_for_its_own_replicas(cluster):
         fill_directory(cli, small)
         assert "t-0 would go offline" in cli(*CAN_STOP, 2, code=1)
 
+        for verb, operation in (("allow", "All"), ("deny", "DescribeConfigs")):
+            cli("acl", verb, "--principal", "User:ANONYMOUS", "--cluster", "--operation", operation)
+        for node in (second, third):
+            wait_until(lambda node=node: cli.attempt("config", "get", "broker", cluster.id_of(node)).returncode, "the ACL")
+        assert "t-0 would go offline" in cli(*CAN_STOP, 2, code=1)
+        fourth.start()
+        (small / ".ballast").unlink()
+        cli(*CAN_STOP, 2, "--wait", WAIT_SECONDS)
+
 
 @pytest.mark.cluster(size=1, start=False, **REPLICATED, **CONTROLLED)
 def test_without_a_controller_a_broker_that_serves_clients_may_not_stop(cluster):
@@ -119,15 +129,7 @@ def test_a_cluster_that_the_command_cannot_use_is_not_down(node, folder, fault):
                      "controller": f"127.0.0.1:{node.controller_port},{closed}"}.get(fault, f"{node.bootstrap},{closed}")
         done = Cli(bootstrap, "--command-config", folder / "client.properties").attempt(*CAN_STOP, 1, *IF_DOWN)
     assert done.returncode == 1 and "yes" not in done.stdout, done
-
-
-@pytest.mark.cluster(size=1, authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-                     allow_everyone_if_no_acl_found="true")
-def test_disks_that_the_user_may_not_describe_permit_no_stop(cli):
-    cli(*CAN_STOP, 1, "--ignore-unavoidable", "--wait", WAIT_SECONDS)
-    cli("acl", "allow", "--principal", "User:ANONYMOUS", "--cluster", "--operation", "Describe", "--operation", "ClusterAction")
-    wait_until(lambda: "DescribeConfigs" in cli.attempt(*CAN_STOP, 1, *IF_DOWN).stderr, "the rejection")
-    cli(*CAN_STOP, 1, *IF_DOWN, code=1)
+    assert ("list every broker" in done.stderr) == (fault == "wrong_port")
 
 
 @pytest.mark.with_clients
