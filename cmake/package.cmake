@@ -13,7 +13,8 @@ function(cairn_install_service component prefix account)
   endforeach()
 endfunction()
 
-cairn_install_service(archive /opt/cairn DynamicUser=yes)
+# When the service of a dynamic user stops, systemd deletes that user's files in /dev/shm.
+cairn_install_service(archive /opt/cairn "DynamicUser=yes\nInaccessiblePaths=-/dev/shm")
 install(FILES config/cairn.yaml DESTINATION share/cairn COMPONENT archive EXCLUDE_FROM_ALL)
 install(FILES config/completion/_cairn DESTINATION share/zsh/site-functions COMPONENT archive EXCLUDE_FROM_ALL)
 

@@ -12,6 +12,7 @@
 #include <cairn/runtime/asio.hpp>
 #include <cairn/server/node.hpp>
 #include <cairn/setup/configuration.hpp>
+#include <cairn/setup/private_tmp.hpp>
 
 #include "command_line.hpp"
 #include "trim_rule.hpp"
@@ -234,6 +235,9 @@ void tell_harnesses(BrokerId id, const CommandLine& line) {
 
 runtime::Task<int> run_node(Machine& machine, config::ServerConfig config,
                             const CommandLine& line) {
+  const config::Problems lost = setup::find_data_in_private_tmp(config, runtime::asio::locate_file);
+  for (const std::string& problem : lost) complain(problem);
+  if (!lost.empty()) co_return 1;
   if (const std::string file = config::value_of(config, "cairn.audit.log").value_or("");
       !file.empty()) {
     if (const auto kept = runtime::asio::audit_to(file); !kept) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <cairn/archive/writer.hpp>
+#include <cairn/setup/private_tmp.hpp>
 
 #include "backup_commands.hpp"
 
@@ -78,8 +79,17 @@ class BackupRunPrinter {
   bool has_loss_ = false;  // that this run has found
 };
 
+Result<> check_backup_is_kept(Session& session, const BackupLocation& location) {
+  const auto store = archive::parse_location(location.url, session.processes.absolute("."));
+  const auto* folder = store ? std::get_if<config::FolderLocation>(&store->location) : nullptr;
+  if (folder == nullptr) return {};
+  return setup::check_outside_private_tmp(folder->path, runtime::asio::locate_file);
+}
+
 runtime::Task<int> run_backup(Session& session, Globals globals, BackupRunArguments arguments,
                               archive::Clients& source) {
+  if (const Result<> kept = check_backup_is_kept(session, arguments.location); !kept)
+    co_return refuse(kept.error().message());
   const auto archive = open_archive(session, arguments.location);
   if (!archive) co_return report_backup(session, "open the backup", archive.error());
   const Result<> is_own = co_await check_folder_owner(session, arguments.location);
