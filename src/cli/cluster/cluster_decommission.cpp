@@ -33,17 +33,20 @@ struct DecommissionArguments {
 
 enum class ListChange : std::int8_t { append = 2, subtract = 3 };
 
-/// Other operators may change the same list meanwhile. With no_broker, the default of all brokers.
-Task<Result<>> change_list(client::Admin& admin, BrokerId broker, std::string key,
-                           ListChange change, std::string elements) {
-  protocol::IncrementalAlterConfigsRequest request;
-  request.resources.push_back(
-      {.resource_type = static_cast<std::int8_t>(client::ResourceKind::broker),
-       .resource_name = broker == no_broker ? "" : fmt::format("{}", broker),
-       .configs = {{.name = std::move(key),
-                    .config_operation = static_cast<std::int8_t>(change),
-                    .value = std::move(elements)}}});
-  client::Cluster& cluster = admin.cluster();
+/// Repeats a request until the timeout, as Admin does with its own. After a retriable error, it is
+/// unknown whether the request has had its effect.
+template <class Attempt>
+Task<Result<>> with_retries(client::Cluster& cluster, Attempt attempt) {
+  const Instant deadline = cluster.api_deadline();
+  for (client::Backoff backoff(cluster.options());;) {
+    const Result<> done = co_await attempt();
+    if (done || !is_retriable(done.error().code)) co_return done;
+    if (!co_await cluster.pause(backoff, deadline)) co_return done;
+  }
+}
+
+Task<Result<>> send_list_change(client::Cluster& cluster, BrokerId broker,
+                                protocol::IncrementalAlterConfigsRequest request) {
   CO_TRY(co_await cluster.refresh(cluster.api_deadline()));
   Result<protocol::IncrementalAlterConfigsResponse> response;
   if (broker == no_broker) {
@@ -58,6 +61,29 @@ Task<Result<>> change_list(client::Admin& admin, BrokerId broker, std::string ke
       co_return fail(result.error_code, "the change was rejected",
                      result.error_message.value_or(""));
   }
+  co_return Result<>{};
+}
+
+/// Other operators may change the same list meanwhile. With no_broker, the default of all brokers.
+Task<Result<>> change_list(client::Admin& admin, BrokerId broker, std::string key,
+                           ListChange change, std::string elements) {
+  protocol::IncrementalAlterConfigsRequest request;
+  request.resources.push_back(
+      {.resource_type = static_cast<std::int8_t>(client::ResourceKind::broker),
+       .resource_name = broker == no_broker ? "" : fmt::format("{}", broker),
+       .configs = {{.name = std::move(key),
+                    .config_operation = static_cast<std::int8_t>(change),
+                    .value = std::move(elements)}}});
+  const auto attempt = [&] { return send_list_change(admin.cluster(), broker, request); };
+  co_return co_await with_retries(admin.cluster(), attempt);
+}
+
+Task<Result<>> send_unregistration(client::Cluster& cluster, BrokerId controller) {
+  protocol::UnregisterControllerRequest request;
+  request.controller_id = controller.value();
+  CO_TRY(const auto response,
+         co_await cluster.call_any(std::move(request), cluster.api_deadline()));
+  if (response.error_code != ErrorCode::none) co_return fail(response.error_code);
   co_return Result<>{};
 }
 
@@ -113,7 +139,9 @@ class Decommission {
     const auto is_dynamic = [](const client::Feature& one) {
       return one.name == "kraft.version" && one.level > 0;
     };
-    if (!features || std::ranges::any_of(*features, is_dynamic)) co_return "";
+    if (!features)
+      co_return fmt::format("kraft.version cannot be read: {}", features.error().message());
+    if (std::ranges::any_of(*features, is_dynamic)) co_return "";
     co_return "it is a voter of a static quorum; run `cairn feature upgrade kraft.version=1` first";
   }
 
@@ -134,8 +162,8 @@ class Decommission {
     if (normal(set.empty() ? directories().front() : set) != normal(drain_.directory)) co_return "";
     co_return "it holds the metadata log, and the quorum has no majority without this node. To "
               "replace the disk, stop the node, copy the whole directory to the new disk, and name "
-              "the copy in its place in log.dirs and metadata.log.dir. Or grow the quorum to three "
-              "voters first";
+              "the copy in its place in log.dirs and metadata.log.dir. With tiered storage, run "
+              "`cairn tiering claim` after the start. Or grow the quorum to three voters first";
   }
 
   /// The key of the balancer cordons the brokers that know it. Kafka's key cordons the others, if
@@ -146,8 +174,8 @@ class Decommission {
       CO_TRY(co_await change_list(admin_, no_broker, std::string(balance::drain_key), change,
                                   drain_.text()));
     }
-    if (!has_key || !status().agents.contains(drain_.broker)) co_await change_kafka_cordon(change);
-    co_return Result<>{};
+    if (has_key && status().agents.contains(drain_.broker)) co_return Result<>{};
+    co_return co_await change_kafka_cordon(change);
   }
 
   /// Only the controller knows which moves are the drain's, and it cancels those itself.
@@ -168,8 +196,7 @@ class Decommission {
     co_return Result<>{};
   }
 
-  /// REQUIRES: the broker has no replicas. A cordon would outlast the registration, and apply to
-  /// the next broker with this ID.
+  /// REQUIRES: the broker has no replicas.
   Task<Result<>> remove_broker() {
     const std::vector<client::QuorumReplica> own = voters();
     for (const client::QuorumReplica& voter : own) {
@@ -178,12 +205,19 @@ class Decommission {
       announce(fmt::format("removed controller {} from the voters", voter.id));
     }
     const bool has_key = status().mode != balance::Mode::unavailable;
-    if (!has_key || !status().agents.contains(drain_.broker))
-      co_await change_kafka_cordon(ListChange::subtract);
+    if (!has_key || !status().agents.contains(drain_.broker)) {
+      CO_TRY(co_await change_kafka_cordon(ListChange::subtract));
+    }
     CO_TRY(const auto unregistered, co_await admin_.unregister_broker(drain_.broker));
-    CO_TRY(check(unregistered, ErrorCode::broker_id_not_registered));
-    if (is_controller()) co_await unregister_controller();
-    if (!has_key) co_return Result<>{};
+    co_return check(unregistered, ErrorCode::broker_id_not_registered);
+  }
+
+  /// A cordon would outlast the registration, and apply to the next broker with this ID.
+  Task<Result<>> clean_up() {
+    if (is_controller()) {
+      CO_TRY(co_await unregister_controller());
+    }
+    if (status().mode == balance::Mode::unavailable) co_return Result<>{};
     co_return co_await change_list(admin_, no_broker, std::string(balance::drain_key),
                                    ListChange::subtract, drain_.text());
   }
@@ -217,18 +251,16 @@ class Decommission {
   }
 
   /// Clusters before metadata.version 4.4 keep the registration, which does no harm to clients.
-  Task<> unregister_controller() {
-    client::Cluster& cluster = admin_.cluster();
-    protocol::UnregisterControllerRequest request;
-    request.controller_id = drain_.broker.value();
-    const auto response = co_await cluster.call_any(std::move(request), cluster.api_deadline());
-    const ErrorCode code = response ? response->error_code : response.error().code;
-    if (code == ErrorCode::none || code == ErrorCode::unsupported_version ||
-        code == ErrorCode::controller_id_not_registered) {
-      co_return;
+  Task<Result<>> unregister_controller() {
+    const auto attempt = [this] { return send_unregistration(admin_.cluster(), drain_.broker); };
+    const Result<> done = co_await with_retries(admin_.cluster(), attempt);
+    const ErrorCode code = code_of(done);
+    if (done || is_retriable(code)) co_return done;
+    if (code != ErrorCode::unsupported_version && code != ErrorCode::controller_id_not_registered) {
+      fmt::print(stderr, "cairn: controller {} stays registered: {}\n", drain_.broker,
+                 to_string(code));
     }
-    fmt::print(stderr, "cairn: controller {} stays registered: {}\n", drain_.broker,
-               to_string(code));
+    co_return Result<>{};
   }
 
   std::vector<std::string> directories() const {
@@ -241,15 +273,18 @@ class Decommission {
   }
 
   /// Without a cordon the drain still ends, because it also moves the partitions that arrive.
-  Task<> change_kafka_cordon(ListChange change) {
-    if (directories().empty()) co_return;
+  /// A cordon that may still be in force is a failure.
+  Task<Result<>> change_kafka_cordon(ListChange change) {
+    if (directories().empty()) co_return Result<>{};
     std::string paths =
         is_whole_broker() ? fmt::format("{}", fmt::join(directories(), ",")) : drain_.directory;
     const Result<> changed =
         co_await change_list(admin_, drain_.broker, "cordoned.log.dirs", change, std::move(paths));
-    if (changed) co_return;
+    if (changed || (change == ListChange::subtract && is_retriable(changed.error().code)))
+      co_return changed;
     fmt::print(stderr, "cairn: cordoned.log.dirs of broker {} is unchanged: {}\n", drain_.broker,
                printable(changed.error().message()));
+    co_return Result<>{};
   }
 
   const Globals& globals_;
@@ -348,6 +383,12 @@ Task<int> decommission(Session& session, Globals globals, DecommissionArguments 
     if (!removed) co_return report(globals, "remove " + work.subject(), removed.error());
     work.announce(fmt::format(
         "unregistered {}; stop its process, because a restart would add it again", work.subject()));
+    if (const Result<> cleaned = co_await work.clean_up(); !cleaned) {
+      const int code = report(globals, "clean up after " + work.subject(), cleaned.error());
+      fmt::print(stderr, "cairn: {} is unregistered; run the command again to end its cordon\n",
+                 work.subject());
+      co_return code;
+    }
   } else {
     work.announce("it stays cordoned; remove it from log.dirs and restart the broker");
   }
