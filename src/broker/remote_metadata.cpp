@@ -74,10 +74,20 @@ runtime::Task<Result<remote::MetadataSlice>> RemoteMetadata::read(TopicId topic,
 
 runtime::Task<Result<Offset>> RemoteMetadata::log_start(PartitionIndex partition) {
   constexpr std::int64_t earliest_timestamp = -2;
+  return list_offset(partition, earliest_timestamp);
+}
+
+runtime::Task<Result<Offset>> RemoteMetadata::committed_end(PartitionIndex partition) {
+  constexpr std::int64_t latest_timestamp = -1;
+  return list_offset(partition, latest_timestamp);
+}
+
+runtime::Task<Result<Offset>> RemoteMetadata::list_offset(PartitionIndex partition,
+                                                          std::int64_t timestamp) {
   protocol::ListOffsetsRequest request{.replica_id = -1};
   request.topics.push_back({.name = std::string(config::remote_metadata_topic)});
   request.topics.back().partitions.push_back(
-      {.partition_index = partition.value(), .timestamp = earliest_timestamp});
+      {.partition_index = partition.value(), .timestamp = timestamp});
   CO_TRY(auto response, co_await call(partition, std::move(request)));
   using Topic = decltype(response.topics)::value_type;
   CO_TRY(const auto result, sole_result(response.topics, &Topic::partitions));

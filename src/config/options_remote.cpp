@@ -27,7 +27,7 @@ std::span<const Option> remote() {
        "Whether credentials for S3 may come from the instance metadata service of EC2."},
       {"cairn.remote.storage.metadata.replace", Type::string, "", any, cluster_wide, internal,
        honoured, "",
-       "Topic ID of a __remote_log_metadata that may be deleted; set by `cairn tiering rebuild`."},
+       "Topic ID of a __remote_log_metadata that may be deleted although it lists segments."},
       {"cairn.remote.storage.rebuild", Type::string, "", any, cluster_wide, internal, honoured, "",
        "Each new value restores the list of remote segments once; set by `cairn tiering rebuild`."},
       {"cairn.remote.storage.secret.access.key", Type::password, nullptr, any, read_only, internal,

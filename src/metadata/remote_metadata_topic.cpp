@@ -55,6 +55,20 @@ ApiError refuse_while_in_use(const Image& image, ErrorCode code, std::string_vie
                                  refusal, topic->name));
 }
 
+/// The cluster metadata does not show when the objects of a deleted topic have left the store.
+ApiError refuse_while_it_may_list(const Image& image, ErrorCode code, std::string_view refusal,
+                                  std::string_view remedy) {
+  ApiError in_use = refuse_while_in_use(image, code, refusal, remedy);
+  if (!in_use.ok() || MUTANT("P14")) return in_use;
+  for (const auto& [id, broker] : image.brokers) {
+    if (!broker.features.contains(std::string(remote_storage_feature.name))) continue;
+    return error(code, fmt::format("{}. It may still list remote segments of deleted topics. To "
+                                   "start anew, run `cairn topic delete {}`.",
+                                   refusal, remote_metadata_topic));
+  }
+  return {};
+}
+
 /// Parallel to remote_metadata_settings: 0 is safe, and a larger number loses records sooner.
 using LossRisks = std::array<std::uint64_t, remote_metadata_settings.size()>;
 
@@ -239,7 +253,7 @@ void add_overrides(const Image& image, const config::ServerConfig& server, const
 
 ApiError check_remote_metadata_partitions(const Image& image, std::string_view topic) {
   if (topic != remote_metadata_topic || MUTANT("P1")) return {};
-  return refuse_while_in_use(
+  return refuse_while_it_may_list(
       image, ErrorCode::invalid_partitions,
       fmt::format("Cannot add partitions to {}, because its records would map to other partitions",
                   topic),
@@ -248,18 +262,43 @@ ApiError check_remote_metadata_partitions(const Image& image, std::string_view t
 
 ApiError check_remote_metadata_deletion(const Image& image, const Topic& topic) {
   if (topic.name != remote_metadata_topic || MUTANT("P2")) return {};
-  const auto cluster = image.overrides(ResourceType::broker, "");
-  const auto replaced = cluster->find(config::remote_replace_key);
-  if (replaced != cluster->end() && replaced->second == topic.id.text()) return {};
+  if (is_remote_metadata_abandoned(image)) return {};
   return refuse_while_in_use(image, ErrorCode::policy_violation,
                              fmt::format("Cannot delete {}", topic.name),
                              "Delete the tiered topics first. If it is corrupt, replace it with "
                              "`cairn tiering rebuild --replace`");
 }
 
+ApiError check_remote_metadata_unused(const Image& image,
+                                      const Result<std::optional<std::string>>& listed) {
+  const Topic* topic = image.topic(remote_metadata_topic);
+  if (topic == nullptr || is_remote_metadata_abandoned(image)) return {};
+  if ((listed && !*listed) || MUTANT("P2") || MUTANT("P13")) return {};
+  if (ApiError in_use = check_remote_metadata_deletion(image, *topic); !in_use.ok()) return in_use;
+  const std::string why =
+      listed ? fmt::format(
+                   "It still lists remote segments of the topic {}. The brokers delete those "
+                   "about twice remote.log.manager.task.interval.ms after the topic, "
+                   "unless `cairn doctor` reports a problem with the store",
+                   listed->value_or(""))
+             : fmt::format("It may list remote segments of deleted topics, but {}",
+                           listed.error().message());
+  return error(ErrorCode::policy_violation,
+               fmt::format("Cannot delete {}. {}. Try again later. To leave the objects in the "
+                           "store for good, first run `cairn config set broker default {}={}`.",
+                           topic->name, why, config::remote_replace_key, topic->id.text()));
+}
+
+bool is_remote_metadata_abandoned(const Image& image) {
+  const Topic* topic = image.topic(remote_metadata_topic);
+  const auto cluster = image.overrides(ResourceType::broker, "");
+  const auto named = cluster->find(config::remote_replace_key);
+  return topic != nullptr && named != cluster->end() && named->second == topic->id.text();
+}
+
 ApiError check_remote_metadata_truncation(const Image& image, std::string_view topic) {
   if (topic != remote_metadata_topic || MUTANT("P3")) return {};
-  return refuse_while_in_use(
+  return refuse_while_it_may_list(
       image, ErrorCode::policy_violation, fmt::format("Cannot delete records of {}", topic),
       "To delete remote segments, delete records of the tiered topic, or lower its retention");
 }
@@ -293,7 +332,9 @@ ApiError check_remote_metadata_configs(const Image& image, const config::ServerC
   if (unsafe == nullptr && is_topic)
     unsafe = find_removed_setting(*image.overrides(resource.type, resource.name), overrides);
   if (unsafe == nullptr) return {};
-  return refuse_while_in_use(
+  // A topic that has been in use has its own overrides, and inherits none of these settings.
+  const auto refuse = exists && is_topic ? refuse_while_it_may_list : refuse_while_in_use;
+  return refuse(
       image, ErrorCode::invalid_config,
       fmt::format("With this {}, {} could remove records of {}", unsafe->key, unsafe->risk,
                   remote_metadata_topic),

@@ -15,7 +15,6 @@ constexpr Duration remote_interest = std::chrono::seconds(2);
 /// Clients repeat a failed fetch at once, and each attempt costs downloads.
 constexpr Duration pause_after_remote_failure = std::chrono::milliseconds(250);
 constexpr Duration longest_blocking_read = std::chrono::seconds(30);
-/// Two of these pauses give the store's probe the time for its retries.
 constexpr Duration remote_recheck_pause = std::chrono::seconds(2);
 /// A failed read is repeated until no client has met a failure for this long.
 constexpr Duration remote_recheck_period = std::chrono::minutes(15);
@@ -33,14 +32,16 @@ void RemoteReads::suspect_object(const Error& error, Request request) {
 }
 
 /// One failure does not show whether the store or the object is at fault, and the client may not
-/// try again. So the request is repeated, and reported while it fails and the store's probe passes.
+/// try again. So the request is repeated, and reported while it fails between two probes that pass.
 template <class Request>
 runtime::Task<> RemoteReads::recheck(std::shared_ptr<Partition> held, Request request) {
   runtime::Clock& clock = logs_.shard().clock();
   std::optional<Error> repeated;
   bool is_reported = false;
+  const auto probe = [](remote::RemoteTier& tier) { return tier.check_store(); };
   while (co_await clock.sleep_for(remote_recheck_pause)) {
-    if (logs_.is_store_failing() || !held->check_replica() || clock.now() >= rechecks_until_) break;
+    const Result<> probed = co_await logs_.call(probe);
+    if (!probed || !held->check_replica() || clock.now() >= rechecks_until_) break;
     if (repeated) {
       failure_.note(*held, "a read", *repeated, clock.wall());
       is_reported = true;

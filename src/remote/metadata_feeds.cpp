@@ -101,6 +101,22 @@ runtime::Task<Result<SharedCatalog>> MetadataFeeds::loaded(tiering::PartitionKey
   co_return co_await current(key);
 }
 
+runtime::Task<Result<SharedCatalog>> MetadataFeeds::complete(tiering::PartitionKey key) {
+  CO_TRY(const std::shared_ptr<Feed> feed, co_await feed_for(key));
+  CO_TRY(co_await confirm_end(*feed));
+  co_return co_await current(key);
+}
+
+runtime::Task<Result<std::vector<SharedCatalog>>> MetadataFeeds::replay(TopicId topic,
+                                                                        PartitionIndex index) {
+  Feed feed{.topic = topic, .index = index, .keeps_all = true};
+  CO_TRY(co_await confirm_end(feed));
+  CO_TRY(co_await catch_up(feed));
+  std::vector<SharedCatalog> catalogs;
+  for (const auto& [key, entry] : feed.entries) catalogs.push_back(entry.catalog);
+  co_return catalogs;
+}
+
 runtime::Task<Result<>> MetadataFeeds::append(std::vector<tiering::SegmentEvent> events) {
   ASSERT(!events.empty() && events.front().partition == events.back().partition,
          "the events of one append are of one partition");
@@ -118,7 +134,7 @@ runtime::Task<Result<>> MetadataFeeds::append(std::vector<tiering::SegmentEvent>
   for (const Instant deadline = clock_.now() + metadata_timeout;;) {
     const Result<Offset> base = co_await topic_.append(feed->topic, feed->index, batch.build());
     if (base) {
-      feed->own_end = std::max(feed->own_end, *base + batch.record_count());
+      feed->known_end = std::max(feed->known_end, *base + batch.record_count());
       co_return Result<>();
     }
     const bool may_pass = is_retriable(base.error().code) && clock_.now() < deadline;
@@ -173,6 +189,21 @@ std::shared_ptr<MetadataFeeds::Feed> MetadataFeeds::feed_at(const metadata::Topi
   return feed;
 }
 
+runtime::Task<Result<>> MetadataFeeds::confirm_end(Feed& feed) {
+  if (MUTANT("U30")) co_return Result<>();
+  for (const Instant deadline = clock_.now() + metadata_timeout;;) {
+    const Result<Offset> end = co_await topic_.committed_end(feed.index);
+    if (end) {
+      feed.known_end = std::max(feed.known_end, *end);
+      co_return Result<>();
+    }
+    const bool may_pass = is_retriable(end.error().code) && clock_.now() < deadline;
+    if (!may_pass) co_return metadata_unavailable(to_string(end.error().code));
+    if (!co_await clock_.sleep_for(metadata_retry_pause))
+      co_return metadata_unavailable("stopping");
+  }
+}
+
 /// All callers that arrive during one round share the next.
 runtime::Task<Result<>> MetadataFeeds::synchronize(Feed& feed) {
   const std::uint64_t rounds_before = feed.rounds;
@@ -202,7 +233,7 @@ runtime::Task<Result<>> MetadataFeeds::catch_up(Feed& feed) {
   for (;;) {
     const Offset before = feed.position;
     const Result<Offset> end = co_await read_some(feed);
-    if (end && feed.position >= std::max(*end, feed.own_end)) co_return Result<>();
+    if (end && feed.position >= std::max(*end, feed.known_end)) co_return Result<>();
     if (feed.position > before) {
       deadline = clock_.now() + metadata_timeout;
       continue;
@@ -211,7 +242,7 @@ runtime::Task<Result<>> MetadataFeeds::catch_up(Feed& feed) {
     if (may_pass) {
       if (co_await clock_.sleep_for(metadata_retry_pause)) continue;
     } else if (end) {
-      feed.own_end = Offset(0);  // an unclean election may have discarded those events
+      feed.known_end = Offset(0);  // an unclean election may have discarded those events
     }
     co_return metadata_unavailable(end ? "its leader is behind" : to_string(end.error().code));
   }
@@ -276,6 +307,7 @@ bool MetadataFeeds::leads(const Feed& feed) const {
 }
 
 bool MetadataFeeds::keeps(const Feed& feed, const tiering::PartitionKey& key) const {
+  if (feed.keeps_all) return true;
   if (!knows_topic(key.topic)) return leads(feed) || cleans_for_kafka(feed, key);
   const metadata::Partition* state = image_->partition(key.topic, key.partition);
   return state != nullptr && state->has_replica(self_);

@@ -38,6 +38,11 @@ class MetadataFeeds {
   runtime::Task<Result<SharedCatalog>> current(tiering::PartitionKey key);
   /// The same, but a catalog that is loaded is returned as it is.
   runtime::Task<Result<SharedCatalog>> loaded(tiering::PartitionKey key);
+  /// With all events that were committed before the call, also directly after a change of their
+  /// leader. For decisions that rest on the absence of an event.
+  runtime::Task<Result<SharedCatalog>> complete(tiering::PartitionKey key);
+  /// The complete catalogs of all topics in one partition of the metadata. They are not kept.
+  runtime::Task<Result<std::vector<SharedCatalog>>> replay(TopicId topic, PartitionIndex index);
   /// REQUIRES: the events are of one partition. After an error they may still be committed.
   runtime::Task<Result<>> append(std::vector<tiering::SegmentEvent> events);
 
@@ -66,7 +71,9 @@ class MetadataFeeds {
   struct Feed {
     TopicId topic;
     PartitionIndex index;
-    Offset position{0}, own_end{0};
+    Offset position{0};
+    Offset known_end{0};  // the events below it are committed
+    bool keeps_all = false;
     std::map<tiering::PartitionKey, Entry> entries = {};
     std::set<tiering::PartitionKey> skipped = {}, requested = {};
     std::uint64_t rounds = 0;  // that have begun
@@ -76,6 +83,7 @@ class MetadataFeeds {
 
   runtime::Task<Result<std::shared_ptr<Feed>>> feed_for(tiering::PartitionKey key);
   std::shared_ptr<Feed> feed_at(const metadata::Topic& topic, PartitionIndex index);
+  runtime::Task<Result<>> confirm_end(Feed& feed);
   runtime::Task<Result<>> synchronize(Feed& feed);
   void admit(Feed& feed);
   runtime::Task<Result<>> catch_up(Feed& feed);

@@ -37,6 +37,9 @@ class NamingStore final : public ObjectStore {
   runtime::Task<Result<>> create(std::string key, BytesView content) override {
     return store_->create(std::move(key), content);
   }
+  runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId writer) override {
+    return store_->put_shared(std::move(key), std::move(content), writer);
+  }
 
  private:
   template <class T>
@@ -61,10 +64,6 @@ runtime::Task<Result<>> ObjectStore::put_bytes(std::string key, Bytes content) {
   BytesView rest = content;
   Source source = [&rest](std::size_t bytes) { return next_piece(rest, bytes); };
   co_return co_await put(std::move(key), content.size(), std::move(source));
-}
-
-runtime::Task<Result<>> ObjectStore::put_shared(std::string key, Bytes content, BrokerId) {
-  return put_bytes(std::move(key), std::move(content));
 }
 
 std::unique_ptr<ObjectStore> open_store(const config::RemoteStorageConfig& config,

@@ -305,7 +305,7 @@ runtime::Task<Result<RestartPoint>> RemoteReader::restart_point(tiering::Partiti
 
 /// A lost object costs only the producer state, because waiting for it would block the partition.
 runtime::Task<Result<RemoteRemainder>> RemoteReader::remainder(tiering::PartitionKey partition) {
-  CO_TRY(const SharedCatalog catalog, co_await feeds_.current(partition));
+  CO_TRY(const SharedCatalog catalog, co_await feeds_.complete(partition));
   tiering::Resumption listed = tiering::resumption(*catalog);
   RemoteRemainder remainder{listed.log_start, {listed.log_end, std::move(listed.epochs), {}}};
   if (!listed.last) co_return remainder;

@@ -139,6 +139,8 @@ runtime::Task<Result<RemoteRemainder>> RemoteTier::remainder(tiering::PartitionK
   return parts_->reader.remainder(partition);
 }
 
+runtime::Task<Result<>> RemoteTier::check_store() { return parts_->monitor.check_working(); }
+
 runtime::Task<Result<Inventory>> RemoteTier::inventory(InventoryQuery query) {
   const tiering::ReplicaView& replica = query.replica;
   CO_TRY(const SharedCatalog catalog, co_await parts_->feeds.current(replica.partition));
@@ -172,7 +174,10 @@ runtime::Task<Result<std::size_t>> RemoteTier::rebuild(tiering::ReplicaView repl
   CO_TRY(co_await parts_->monitor.check_owner());
   const std::int64_t claim = parts_->claim;
   const auto which = claim > 0 ? StoreAudit::Manifests::all : StoreAudit::Manifests::unlisted;
-  CO_TRY(auto found, co_await parts_->audit.stored_segments(replica.partition, topic, which));
+  CO_TRY(auto stored, co_await parts_->audit.stored_segments(replica.partition, topic, which));
+  // After a claim, an unread manifest may be the one which shows that others are abandoned.
+  if (claim > 0 && !stored.access) co_return std::unexpected(stored.access.error());
+  std::vector<tiering::SegmentEvent> found = std::move(stored.events);
   CO_TRY(const SharedCatalog catalog, co_await parts_->feeds.current(replica.partition));
   std::erase_if(found, [this](const tiering::SegmentEvent& one) {
     return config::is_in_foreign_period(parts_->foreign_periods, one.timestamp);
@@ -184,6 +189,7 @@ runtime::Task<Result<std::size_t>> RemoteTier::rebuild(tiering::ReplicaView repl
   for (tiering::SegmentEvent& one : found) one.log_start = replica.log_start;
   const std::size_t count = found.size();
   CO_TRY(co_await parts_->writer.list_again(std::move(found)));
+  CO_TRY(stored.access);
   co_return count;
 }
 

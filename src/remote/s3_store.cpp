@@ -125,6 +125,11 @@ class S3Store final : public ObjectStore {
     co_return Result<>();
   }
 
+  /// Each PUT replaces the object whole.
+  runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId) override {
+    return put_bytes(std::move(key), std::move(content));
+  }
+
  private:
   struct Upload {
     std::string key;

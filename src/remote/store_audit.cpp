@@ -143,7 +143,7 @@ runtime::Task<Result<>> StoreAudit::check_objects(std::string key, tiering::Remo
   co_return Result<>();
 }
 
-runtime::Task<Result<std::vector<tiering::SegmentEvent>>> StoreAudit::stored_segments(
+runtime::Task<Result<StoreAudit::StoredSegments>> StoreAudit::stored_segments(
     tiering::PartitionKey partition, std::string topic, Manifests which) {
   CO_TRY(const SharedCatalog catalog, co_await feeds_.current(partition));
   std::set<std::string> listed;
@@ -160,7 +160,7 @@ runtime::Task<Result<std::vector<tiering::SegmentEvent>>> StoreAudit::stored_seg
     if (!listed.contains(key)) keys.push_back(std::move(key));
   }
   std::ranges::sort(keys);
-  std::vector<tiering::SegmentEvent> found;
+  StoredSegments found;
   for (std::size_t first = 0; first < keys.size(); first += most_segments_verified) {
     std::vector<Result<tiering::SegmentEvent>> events(
         std::min(most_segments_verified, keys.size() - first));
@@ -172,7 +172,9 @@ runtime::Task<Result<std::vector<tiering::SegmentEvent>>> StoreAudit::stored_seg
       Result<tiering::SegmentEvent>& event = events[i];
       if (!event && !is_object_defect(event.error())) co_return std::unexpected(event.error());
       if (event && event->partition == partition && event->topic == topic) {
-        found.push_back(*std::move(event));
+        found.events.push_back(*std::move(event));
+      } else if (code_of(event) == ErrorCode::network_exception) {
+        found.access = std::unexpected(event.error());
       } else if (!event) {
         logging::warn("the rebuild skips the remote segment {}: {}", keys[first + i],
                       event.error().message());

@@ -13,6 +13,10 @@ namespace cairn::remote {
 class StoreAudit {
  public:
   enum class Manifests : std::uint8_t { unlisted, all };
+  struct StoredSegments {
+    std::vector<tiering::SegmentEvent> events = {};
+    Result<> access = {};  // fails if the store has denied a manifest, whose event is unknown
+  };
 
   StoreAudit(runtime::Context& context, ObjectStore& store, StoreMonitor& monitor,
              MetadataFeeds& feeds, RemoteWriter& writer, std::string prefix);
@@ -20,8 +24,8 @@ class StoreAudit {
   /// Also notes in the catalog which segments have failed.
   runtime::Task<Result<Verification>> verify(tiering::CopyQuery query);
   /// The events in the partition's manifests. An unfinished upload counts as unlisted.
-  runtime::Task<Result<std::vector<tiering::SegmentEvent>>> stored_segments(
-      tiering::PartitionKey partition, std::string topic, Manifests which);
+  runtime::Task<Result<StoredSegments>> stored_segments(tiering::PartitionKey partition,
+                                                        std::string topic, Manifests which);
 
  private:
   runtime::Task<Result<>> check_right_store(SharedCatalog catalog, tiering::ReplicaView replica);

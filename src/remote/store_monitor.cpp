@@ -2,6 +2,7 @@
 #include "store_monitor.hpp"
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
 
 #include "stores.hpp"
 
@@ -35,16 +36,21 @@ runtime::Task<> StoreMonitor::run(Duration interval) {
   for (Duration pause = first_pause;;) {
     const Instant next_read = clock_.now() + interval;
     const std::string suspicion = std::exchange(suspicion_, {});
-    const Result<> probed = co_await examine(!suspicion.empty() || !status_.error.empty());
+    const bool is_awaited = ++begun_ == awaited_;
+    const Result<> probed =
+        co_await examine(is_awaited || !suspicion.empty() || !status_.error.empty());
     if (co_await runtime::cancelled()) break;
     if (probed && status_.error.empty() && !suspicion.empty() &&
         std::exchange(last_suspicion_, suspicion) != suspicion)
       logging::warn("a request to remote storage {} failed: {}", status_.url, suspicion);
     publish(probed);
+    ended_ = begun_;
+    examined_.set();
     const bool is_certain = publish_owner();
     if (!co_await clock_.sleep_for(pause)) break;
     pause = probed ? first_pause : std::min(2 * pause, longest_pause);
     if (!probed || !suspicion_.empty() || !is_certain || !owner_.is_settled()) continue;
+    if (awaited_ > begun_) continue;
     co_await suspected_.wait_until(clock_, next_read);
     if (co_await runtime::cancelled()) break;
   }
@@ -66,6 +72,16 @@ void StoreMonitor::note(const Error& error) {
   if (error.code != ErrorCode::network_exception) return;
   suspicion_ = error.message();
   suspected_.set();
+}
+
+runtime::Task<Result<>> StoreMonitor::check_working() {
+  const std::uint64_t next = awaited_ = begun_ + 1;
+  suspected_.set();
+  while (ended_ < next && !MUTANT("U31")) {
+    if (!co_await examined_.wait()) co_return was_cancelled();
+  }
+  if (!status_.error.empty()) co_return store_failure(status_.error);
+  co_return Result<>();
 }
 
 runtime::Task<Result<>> StoreMonitor::check_writable() {

@@ -24,6 +24,8 @@ class StoreMonitor {
   runtime::Task<> run(Duration interval);
   /// Call with every error of the store.
   void note(const Error& error);
+  /// The outcome of an examination of the store that begins after the call.
+  runtime::Task<Result<>> check_working();
   runtime::Task<Result<>> check_writable();
   /// Reads the mark now. It does not need writes to work, because deletions free a full store.
   runtime::Task<Result<>> check_owner();
@@ -46,7 +48,9 @@ class StoreMonitor {
   std::string suspicion_, last_suspicion_;
   std::optional<Instant> foreign_since_;
   runtime::Latch has_probed_;
-  runtime::Event suspected_;
+  runtime::Event suspected_, examined_;
+  /// Numbers of examinations: the last that has begun, that has ended, and that a caller awaits.
+  std::uint64_t begun_ = 0, ended_ = 0, awaited_ = 0;
 };
 
 }  // namespace cairn::remote

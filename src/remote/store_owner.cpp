@@ -3,6 +3,7 @@
 
 #include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/base/required.hpp>
 
 #include "stores.hpp"
@@ -49,7 +50,7 @@ runtime::Task<Result<Ownership>> StoreOwner::confirm() {
   const std::uint64_t reads_before = reads_;
   const auto turn = co_await turn_.begin();
   if (reads_ > reads_before) co_return outcome_;
-  if (reads_++ == 0) co_await load_history();
+  if (reads_++ == 0 || claimant_.history_error) co_await load_history();
   outcome_ = co_await examine();
   if (outcome_) ownership_ = *outcome_;
   co_return outcome_;
@@ -70,6 +71,12 @@ runtime::Task<Result<Ownership>> StoreOwner::examine() {
                     key_, read.error().message()));
   }
   if (!read && !is_missing && !may_replace) co_return std::unexpected(read.error());
+  if (const Result<> known = tiering::check_unmarked_store(claimant_); !read && !known) {
+    co_return store_failure(fmt::format(
+        "the store has no readable owner mark, and {}{} cannot be read: {}; check {} and the "
+        "mount, stop all other copies of this cluster, and delete that file",
+        directory_, history_file, known.error().message(), config::remote_url_key));
+  }
   if (is_missing || required(claimant_.self.site).mount.empty()) co_await find_mount();
   if (const auto mount = tiering::missing_mount(claimant_.history, required(claimant_.self.site));
       mount && is_missing) {
@@ -97,7 +104,11 @@ runtime::Task<Result<Ownership>> StoreOwner::examine() {
   claimant_.has_seen_other_owner = false;
   co_await record_start();
   renewal_ = co_await renew(read.has_value());
-  if (read || is_missing) co_return Ownership::own;
+  // A full store takes no first mark, and needs deletions. But if a mark has vanished and cannot be
+  // replaced, a proxy may be responding with 404 to everything, and deletions would seem to
+  // succeed.
+  const bool has_vanished = !renewal_ && !mark_.brokers.empty() && !MUTANT("U33");
+  if (read || (is_missing && !has_vanished)) co_return Ownership::own;
   CO_TRY(renewal_);
   read = co_await read_mark();
   if (!read) co_return store_failure(read.error().message());
@@ -121,7 +132,12 @@ runtime::Task<> StoreOwner::load_history() {
     required(claimant_.self.site).file = std::move(identity.place);
   }
   const Result<Bytes> file = co_await runtime::read_file(seams_.disk, directory_ + history_file);
-  if (file) claimant_.history = tiering::decode_owner_mark(*file).value_or(tiering::OwnerMark());
+  const Result<tiering::OwnerMark> history =
+      file ? tiering::decode_owner_mark(*file) : std::unexpected(file.error());
+  claimant_.history = history.value_or(tiering::OwnerMark());
+  claimant_.history_error.reset();
+  if (!history && !runtime::is_not_found(history.error()))
+    claimant_.history_error = history.error();
 }
 
 /// A network file system may block the thread.
@@ -142,7 +158,9 @@ runtime::Task<> StoreOwner::record_start() {
   if (history == claimant_.history) co_return;
   const Result<> saved = co_await runtime::replace_file(seams_.disk, directory_ + history_file,
                                                         tiering::encode_owner_mark(history));
-  if (saved) claimant_.history = std::move(history);
+  if (!saved) co_return;
+  claimant_.history = std::move(history);
+  claimant_.history_error.reset();
 }
 
 runtime::Task<Result<>> StoreOwner::renew(bool is_present) {

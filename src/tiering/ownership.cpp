@@ -79,6 +79,11 @@ std::string checksum_line(std::string_view json) {
 
 }  // namespace
 
+Result<> check_unmarked_store(const Claimant& claimant) {
+  if (!claimant.history_error || MUTANT("U32")) return {};
+  return std::unexpected(*claimant.history_error);
+}
+
 bool owns_store(const std::optional<OwnerMark>& mark, const Claimant& claimant) {
   if (MUTANT("U23")) return true;
   const OwnerMark& history = claimant.history;

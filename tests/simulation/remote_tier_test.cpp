@@ -28,6 +28,7 @@ class MemoryTopic final : public remote::MetadataTopic {
     co_return remote::MetadataSlice{protocol::Records::owning(batch), end_};
   }
   Task<Result<Offset>> log_start(PartitionIndex) override { co_return Offset(0); }
+  Task<Result<Offset>> committed_end(PartitionIndex) override { co_return end_; }
   Offset end() const { return end_; }
 
  private:

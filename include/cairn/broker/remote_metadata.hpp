@@ -21,8 +21,10 @@ class RemoteMetadata final : public remote::MetadataTopic {
   runtime::Task<Result<remote::MetadataSlice>> read(TopicId topic, PartitionIndex partition,
                                                     Offset from) override;
   runtime::Task<Result<Offset>> log_start(PartitionIndex partition) override;
+  runtime::Task<Result<Offset>> committed_end(PartitionIndex partition) override;
 
  private:
+  runtime::Task<Result<Offset>> list_offset(PartitionIndex partition, std::int64_t timestamp);
   template <class Request>
   runtime::Task<Result<typename Request::Response>> call(PartitionIndex partition, Request request);
 

@@ -2,7 +2,9 @@
 // Protects __remote_log_metadata, the only list of the remote segments. It is in use while a topic
 // is tiered, or has remote.log.delete.on.disable=true and so may have objects left to delete.
 // Invariant: while it is in use, no request removes its records, changes the partition to which a
-// segment maps, or lowers its replicas below what the cluster can hold. Pure.
+// segment maps, or lowers its replicas below what the cluster can hold. Afterwards it may still
+// list segments of deleted topics. So while a broker has a store, the topic can only be deleted
+// whole, and only once it lists nothing. Pure.
 #pragma once
 
 #include <array>
@@ -36,6 +38,12 @@ constexpr std::int16_t remote_metadata_min_isr(std::int16_t replicas) {
 // Each check passes for all other topics.
 ApiError check_remote_metadata_partitions(const Image& image, std::string_view topic);
 ApiError check_remote_metadata_deletion(const Image& image, const Topic& topic);
+/// The part of that check which a broker makes. `listed` is a topic of which it has found a segment
+/// in the list, or why it could not read the list.
+ApiError check_remote_metadata_unused(const Image& image,
+                                      const Result<std::optional<std::string>>& listed);
+/// Whether the operator has permitted the topic's deletion, whatever it lists.
+bool is_remote_metadata_abandoned(const Image& image);
 /// For DeleteRecords.
 ApiError check_remote_metadata_truncation(const Image& image, std::string_view topic);
 ApiError check_remote_metadata_replicas(const Image& image, const config::ServerConfig& server,

@@ -28,6 +28,9 @@ class MetadataTopic {
   virtual runtime::Task<Result<MetadataSlice>> read(TopicId topic, PartitionIndex partition,
                                                     Offset from) = 0;
   virtual runtime::Task<Result<Offset>> log_start(PartitionIndex partition) = 0;
+  /// A new leader's high watermark can lag behind its predecessor's. read() then hides committed
+  /// records, and this fails (KIP-207).
+  virtual runtime::Task<Result<Offset>> committed_end(PartitionIndex partition) = 0;
 };
 
 }  // namespace cairn::remote

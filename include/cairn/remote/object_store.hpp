@@ -44,6 +44,7 @@ struct ListedObject {
   std::string version = {};
 };
 
+/// No virtual function has a default, so a wrapper that fails to forward one does not compile.
 class ObjectStore {
  public:
   /// Returns exactly the next `bytes` bytes of an object. It is not called concurrently.
@@ -74,7 +75,7 @@ class ObjectStore {
   virtual runtime::Task<Result<>> create(std::string key, BytesView content) = 0;
 
   /// For a small object that several brokers may write at once. One of the writes wins whole.
-  virtual runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId writer);
+  virtual runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId writer) = 0;
 
   runtime::Task<Result<>> put_bytes(std::string key, Bytes content);
 };

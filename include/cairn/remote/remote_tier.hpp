@@ -51,6 +51,8 @@ class RemoteTier {
   /// For a leader with an empty log. Its end is 0 if nothing was uploaded.
   runtime::Task<Result<RemoteRemainder>> remainder(tiering::PartitionKey partition);
 
+  /// Probes the store now, however long that takes.
+  runtime::Task<Result<>> check_store();
   runtime::Task<Result<Inventory>> inventory(InventoryQuery query);
   /// Looks for the objects now. A defect of a segment is a result, and no error.
   runtime::Task<Result<Verification>> verify(tiering::CopyQuery query);
@@ -59,6 +61,7 @@ class RemoteTier {
   runtime::Task<Result<std::size_t>> delete_segments(tiering::ReplicaView replica,
                                                      tiering::Tiering tiering);
   /// Lists the segments again whose manifests are in the store, and returns their number.
+  /// It fails if the store denies a manifest, but may have listed the others.
   runtime::Task<Result<std::size_t>> rebuild(tiering::ReplicaView replica, std::string topic);
 
  private:

@@ -54,7 +54,13 @@ struct Claimant {
   /// From its disk: its own starts as an owner, oldest first, and the claim of the last one.
   OwnerMark history = {};
   bool has_seen_other_owner = false;
+  /// Why `history` is unknown. A file that was never written is an empty history, and no error.
+  std::optional<Error> history_error = {};
 };
+
+/// A store without a mark may be new, or hidden by a missing mount, or another copy's. Only the
+/// history tells these apart.
+Result<> check_unmarked_store(const Claimant& claimant);
 
 /// `mark` is unset if the store has none.
 bool owns_store(const std::optional<OwnerMark>& mark, const Claimant& claimant);

@@ -35,9 +35,6 @@ template <>
 inline constexpr auto decided_by<protocol::CreateTopicsRequest> =
     &controller::Controller::create_topics;
 template <>
-inline constexpr auto decided_by<protocol::DeleteTopicsRequest> =
-    &controller::Controller::delete_topics;
-template <>
 inline constexpr auto decided_by<protocol::ElectLeadersRequest> =
     &controller::Controller::elect_leaders;
 template <>
@@ -88,6 +85,10 @@ inline constexpr auto controller_method<protocol::UpdateRaftVoterRequest> =
     &controller::Controller::update_raft_voter;
 template <>
 inline constexpr auto controller_method<protocol::VoteRequest> = &controller::Controller::vote;
+
+/// The active controller decides it too, after a check by the broker (admin/delete_topics.cpp).
+runtime::Task<protocol::DeleteTopicsResponse> handle(Broker& broker, const RequestContext& context,
+                                                     protocol::DeleteTopicsRequest request);
 
 template <class Request>
   requires(decided_by<Request> != nullptr)

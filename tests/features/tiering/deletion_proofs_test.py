@@ -78,6 +78,19 @@ def test_a_rebuild_names_the_records_that_the_store_lacks(cluster, node, cli, fo
     assert topic.offset(EARLIEST) == 0
 
 
+@pytest.mark.staged
+def test_a_rebuild_does_not_take_a_denied_manifest_for_a_missing_one(s3, cluster, node, cli):
+    use_store(cluster, s3.url)
+    topic = TieredTopic(cluster, cli).fill()
+    lose_metadata(node)
+    s3.failing_keys[key := s3.keys(".rsm-manifest")[1]] = (403, "AccessDenied")
+    assert key in cli("--timeout", 10, "tiering", "rebuild", code=1)
+    wait_until(lambda: "the offsets 100 to 199 are not listed" in cli("tiering", "rebuild", "--dry-run"), "the other segments")
+    s3.failing_keys.clear()
+    cli("tiering", "rebuild")
+    topic.expect_records()
+
+
 def test_a_metadata_topic_whose_only_broker_is_lost_is_replaced(s3, cluster, cli):
     use_store(cluster, s3.url, **{"rlmm.config.remote.log.metadata.topic.replication.factor": 1})  # or the controller adds a replica
     (second := new_node(cluster)).start()
@@ -300,6 +313,47 @@ def test_the_folder_beneath_a_missing_mount_is_not_used(cluster, node, cli, fold
         topic.expect_records()
     finally:
         detach(point)
+
+
+def test_a_store_without_a_mark_is_not_taken_while_the_brokers_history_is_unreadable(cluster, node, cli, folder):
+    (store := folder / "store").mkdir()
+    use_store(cluster, f"file://{store}")
+    topic = TieredTopic(cluster, cli).fill(150)
+    node.stop()
+    (history := node.directory / "data/cairn-store-owner").write_bytes(bytes(512))
+    store.rename(folder / "hidden")
+    store.mkdir()
+    node.start()
+    Operator(cluster.bootstrap).expect("", "remote_storage_failing", f"{history} cannot be read")
+    assert not list(store.iterdir())
+    (folder / "hidden").rename(store)
+    wait_until(lambda: cli.attempt("tiering", "claim").returncode == 0, "the claim")
+    topic.fill(200).expect_records()
+
+
+def test_a_proxy_that_responds_with_404_does_not_prove_a_deletion(s3, cluster, node, cli):
+    use_store(cluster, s3.url)
+    TieredTopic(cluster, cli).fill(250)
+    s3.failure = (404, "")
+    cli("topic", "delete", "t")
+    wait_until(lambda: metric(node, "cairn_remote_storage_failing") == 1, "the failure of the store")
+    time.sleep(SEVERAL_ROUNDS)
+    s3.failure = None
+    wait_for_records(lambda: not s3.keys(), "an empty bucket")
+
+
+def test_brokers_write_the_owner_mark_through_files_of_their_own(cluster, node, cli, folder):
+    """A directory blocks the one partial file that all writers of the key would otherwise share."""
+    use_store(cluster, f"file://{folder}")
+    topic = TieredTopic(cluster, cli).fill(150)
+    node.stop()
+    mark, = folder.glob("cairn-owner-*")
+    before = mark.read_text()
+    mark.with_name(f"{mark.name}.partial").mkdir()
+    node.start()
+    wait_until(lambda: mark.read_text() != before or "fails" in node.log.read_text(), "the renewal of the mark")
+    assert "fails" not in node.log.read_text()
+    topic.fill(100)
 
 
 def test_a_rebuild_ends_if_another_one_takes_over(s3, cluster, cli):

@@ -1,15 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """__remote_log_metadata: the changes that the brokers refuse while a topic is tiered, and the growth of its replicas."""
+import contextlib
+import re
 import shutil
 import struct
 
 import pytest
 from tiered_topics import TieredTopic, restart, use_store
 
+from command_line import Cli
 from findings import Operator
+from protection import PASSWORD, add_authorizer, client_settings, write_properties
 from resizing import QUICK, await_report, new_node
 from waiting import eventually, wait_until
-from wire import DELETE_RECORDS, METADATA, Client, array, string
+from wire import DELETE_RECORDS, DELETE_TOPICS, METADATA, Client, array, compact, compact_array, string
 
 pytestmark = [pytest.mark.cluster(start=False, **QUICK), pytest.mark.seconds(15)]
 META = "__remote_log_metadata"
@@ -20,6 +24,14 @@ def refusal(cli, *words, **options):
     done = cli.attempt(*words, **options)
     assert done.returncode == 1, (words, done)
     return done.stderr
+
+
+def expect_refusal_by(node, text):
+    """Unlike the command, it is sure to reach this broker."""
+    with contextlib.closing(Client(node.bootstrap)) as client:
+        response = client.call(DELETE_TOPICS, 5, compact_array([compact(META)]) + struct.pack(">ib", 5000, 0))
+    response.take(4), response.uvarint(), response.compact()
+    assert response.number("h") == POLICY_VIOLATION and text.encode() in response.compact()
 
 
 def described(cli):
@@ -48,7 +60,53 @@ def test_no_request_loses_the_metadata_of_a_tiered_topic(s3, cluster, node, cli)
     restart(node)
     topic.expect_records()
     cli("topic", "delete", "t")
-    cli("topic", "delete", META)
+    eventually(lambda: cli("topic", "delete", META))
+    assert not s3.keys()
+
+
+@pytest.mark.cluster(size=3, start=False, **QUICK)
+def test_the_metadata_outlasts_the_objects_of_a_deleted_topic(s3, cluster, cli):
+    use_store(cluster, s3.url)
+    TieredTopic(cluster, cli).fill()
+    with s3.gate:
+        cli("topic", "delete", "t")
+        for node in cluster.nodes:
+            eventually(lambda node=node: expect_refusal_by(node, "It still lists remote segments of the topic t."))
+        for change in ("--partitions 3", "-c retention.ms=1"):
+            assert "segments of deleted topics" in refusal(cli, "topic", "alter", META, *change.split())
+        assert s3.keys()
+    eventually(lambda: cli("topic", "delete", META))
+    assert not s3.keys()
+
+
+def test_the_operator_can_abandon_the_objects_in_a_lost_store(s3, cluster, cli):
+    use_store(cluster, s3.url)
+    TieredTopic(cluster, cli).fill()
+    s3.failure = (404, "NoSuchBucket")
+    cli("topic", "delete", "t")
+    remedy, = wait_until(lambda: re.findall(r"`cairn (config set .*)`", refusal(cli, "topic", "delete", META)), "the remedy")
+    cli(*remedy.split())
+    eventually(lambda: cli("topic", "delete", META))
+
+
+def test_a_user_who_may_not_delete_the_metadata_learns_nothing_from_it(s3, cluster, node, cli):
+    address = add_authorizer(node, limited=PASSWORD)
+    use_store(cluster, s3.url)
+    TieredTopic(cluster, cli, name="secret").fill(150)
+    file = write_properties(cluster.directory / "limited.properties", client_settings("SASL_PLAINTEXT", "PLAIN", user="limited"))
+    printed = refusal(Cli(address, "--command-config", file), "topic", "delete", META)
+    assert "TOPIC_AUTHORIZATION_FAILED" in printed and "secret" not in printed
+
+
+@pytest.mark.staged
+def test_metadata_that_cannot_be_read_is_not_deleted(s3, cluster, cli):
+    use_store(cluster, s3.url)
+    (second := new_node(cluster)).start()
+    cli("topic", "create", META, "--assign", "2", "-c", "retention.ms=-1")
+    second.stop()
+    assert f"the topic {META} is unavailable" in refusal(cli, "topic", "delete", META)
+    second.start()
+    eventually(lambda: cli("topic", "delete", META))
 
 
 def test_a_topic_is_tiered_only_with_safe_metadata(s3, cluster, node, cli):

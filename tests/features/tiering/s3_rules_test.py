@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """S3 as AWS documents it: the manual's IAM policy, failures of single objects, KMS, signed headers, slow responses and private CAs."""
 import ssl
+import threading
 import time
 
 import pytest
@@ -103,6 +104,21 @@ def test_a_failure_of_the_whole_store_is_not_blamed_on_an_object(s3, cluster, no
     fail_one_read(node)
     Operator(cluster.bootstrap).expect("", "remote_storage_failing", "KMS.DisabledException", "is enabled")
     time.sleep(5)  # for the repeated read
+    assert "a read failed" not in node.log.read_text()
+
+
+@pytest.mark.staged
+def test_an_object_is_not_blamed_while_the_stores_probe_is_slow(s3, cluster, node, cli):
+    use_store(cluster, s3.url)
+    TieredTopic(cluster, cli).fill(250)
+    restart(node)
+    serve, probe_ends = s3.serve, threading.Event()
+    s3.serve = lambda method, key, *rest: ("/t-" in key or probe_ends.wait(WAIT_SECONDS)) and serve(method, key, *rest)
+    s3.failure = (400, "KMS.DisabledException")
+    fail_one_read(node)
+    time.sleep(6)  # for the repeated reads
+    probe_ends.set()
+    Operator(cluster.bootstrap).expect("", "remote_storage_failing", "KMS.DisabledException")
     assert "a read failed" not in node.log.read_text()
 
 

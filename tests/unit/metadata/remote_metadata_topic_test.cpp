@@ -126,7 +126,10 @@ using RemoteMetadataTopic = AdministeredCluster;
 using TieredReplicas = AdministeredCluster;
 using ProtectedTopics = AdministeredCluster;
 
-TEST_F(RemoteMetadataTopic, is_an_ordinary_topic_while_nothing_is_tiered) {
+TEST_F(RemoteMetadataTopic, is_an_ordinary_topic_while_no_broker_has_a_store) {
+  Broker plain = *image.broker(BrokerId(1));
+  plain.features.erase(std::string(remote_storage_feature.name));
+  apply_all({to_record(plain, image.metadata_version())});
   ASSERT_TRUE(add(meta, {}).ok());
   EXPECT_TRUE(grow(meta, 3).ok());
   EXPECT_TRUE(alter(topic(meta), {{"retention.ms", "1"}}).ok());
@@ -150,6 +153,30 @@ TEST_F(RemoteMetadataTopic, is_deleted_only_after_the_tiered_topics_P2) {
   EXPECT_EQ(erase({}, image.topic(meta)->id).code, ErrorCode::policy_violation);
   EXPECT_TRUE(erase("events").ok());
   EXPECT_TRUE(erase(meta).ok());
+}
+
+TEST_F(RemoteMetadataTopic, is_deleted_only_if_it_is_known_to_list_nothing_P13) {
+  use_tiering();
+  const std::optional<std::string> events = "events", nothing;
+  const auto unread = fail(ErrorCode::replica_not_available, "it is unavailable");
+  EXPECT_THAT(check_remote_metadata_unused(image, events).message, HasSubstr("such as events"));
+  ASSERT_TRUE(erase("events").ok());
+  const std::string id = image.topic(meta)->id.text();
+  EXPECT_THAT(check_remote_metadata_unused(image, events).message, HasSubstr("replace=" + id));
+  EXPECT_THAT(check_remote_metadata_unused(image, unread).message, HasSubstr("is unavailable"));
+  EXPECT_TRUE(check_remote_metadata_unused(image, nothing).ok());
+  configure("cairn.remote.storage.metadata.replace", id);
+  EXPECT_TRUE(check_remote_metadata_unused(image, events).ok());
+  EXPECT_TRUE(check_remote_metadata_unused(image, unread).ok());
+}
+
+TEST_F(RemoteMetadataTopic, keeps_the_records_of_deleted_topics_P14) {
+  use_tiering();
+  ASSERT_TRUE(erase("events").ok());
+  EXPECT_THAT(grow(meta, 3).message, HasSubstr("cairn topic delete"));
+  EXPECT_FALSE(alter(topic(meta), {{"retention.ms", "1"}}).ok());
+  EXPECT_FALSE(check_remote_metadata_truncation(image, meta).ok());
+  EXPECT_TRUE(maintain_remote_metadata(image, server).records.empty());
 }
 
 TEST_F(RemoteMetadataTopic, stays_while_a_disabled_topic_may_have_objects) {
@@ -244,11 +271,11 @@ TEST_F(RemoteMetadataTopic, is_checked_against_the_earlier_parts_of_a_request) {
   const Creatable unsafe = wanted(meta), events = with(wanted("events"), tiered());
   EXPECT_FALSE(error_of(create({unsafe, events}, true).topics.at(1)).ok());
   EXPECT_FALSE(error_of(create({events, unsafe}, true).topics.at(1)).ok());
-  ASSERT_TRUE(add(meta, of_cairn()).ok() && add("events", {}).ok());
-  const std::pair expiring(topic(meta), Changes{{"retention.ms", "1"}});
+  ASSERT_TRUE(add(meta, of_kafka()).ok() && add("events", {}).ok());
+  const std::pair expiring(broker(""), Changes{{"log.retention.bytes", "1"}});
   const std::pair enabling(topic("events"), tiered());
   EXPECT_FALSE(alter_all({expiring, enabling}).ok());
-  ASSERT_TRUE(alter(topic(meta), of_cairn()).ok());
+  ASSERT_TRUE(alter(broker(""), {{"log.retention.bytes", std::nullopt}}).ok());
   EXPECT_FALSE(alter_all({enabling, expiring}).ok());
 }
 

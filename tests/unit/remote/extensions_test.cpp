@@ -24,6 +24,7 @@ struct OneBatch final : MetadataTopic {
     co_return MetadataSlice{protocol::Records::owning(batch), Offset(1)};
   }
   runtime::Task<Result<Offset>> log_start(PartitionIndex) override { co_return Offset(0); }
+  runtime::Task<Result<Offset>> committed_end(PartitionIndex) override { co_return Offset(0); }
 
   Bytes batch;
 };

@@ -91,6 +91,18 @@ TEST_F(Stores, a_folder_lists_only_its_complete_objects) {
   EXPECT_THAT(listed(*folder("/unmounted"), "a/"), ElementsAre(HasSubstr("does not exist")));
 }
 
+TEST_F(Stores, the_writers_of_a_shared_object_share_no_partial_file) {
+  const auto store = folder("/data");
+  std::array<std::optional<Result<>>, 3> results;
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    auto writing = store->put_shared("mark", Bytes(i + 1), BrokerId(static_cast<std::int32_t>(i)));
+    process.shard().tasks().spawn(keep_result(std::move(writing), results.at(i)));
+  }
+  ASSERT_TRUE(simulation.run_until([&] { return results[0] && results[1] && results[2]; }));
+  for (const auto& result : results) EXPECT_TRUE(result && *result);
+  EXPECT_TRUE(run(store->get("mark", std::nullopt)));
+}
+
 TEST_F(Stores, a_bucket_is_listed_page_by_page) {
   add_page("a/b", "t+");
   add_page("a/c", "");

@@ -45,6 +45,14 @@ TEST_F(StoreOwnership, survives_a_reboot_or_a_new_address) {
   EXPECT_TRUE(owns_store(mark, restarted_at({"", "", {"a:9092"}})));
 }
 
+TEST_F(StoreOwnership, of_an_unmarked_store_is_unknown_without_the_history_U32) {
+  Claimant broker = restarted(original);
+  broker.history = {};
+  EXPECT_TRUE(check_unmarked_store(broker));
+  broker.history_error = decode_owner_mark(Bytes(9)).error();
+  EXPECT_FALSE(check_unmarked_store(broker));
+}
+
 TEST_F(StoreOwnership, does_not_pass_to_copied_files_or_to_a_snapshot_elsewhere) {
   const std::array copies{restarted_at({"later", "inode", {"a:9092"}}),
                           restarted_at({"birth", "other device", {"b:9092"}})};

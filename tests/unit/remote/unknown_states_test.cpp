@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+// Decisions that must wait while the metadata's end or the store's health is unknown.
+#include <gmock/gmock.h>
+
+#include <cairn/record/builder.hpp>
+#include <cairn/remote/listed_segments.hpp>
+#include <cairn/remote/remote_tier.hpp>
+
+#include "run_task.hpp"
+#include "tests/unit/metadata/cluster.hpp"
+
+namespace cairn::remote::unknown_states_test {
+namespace {
+
+using runtime::Task;
+using tiering::SegmentState;
+
+/// One partition, whose leader may be new and not know yet that its records are committed.
+class LaggingTopic final : public MetadataTopic {
+ public:
+  Task<> create() override { co_return; }
+  Task<Result<Offset>> append(TopicId, PartitionIndex, Bytes batch) override {
+    const Offset base(std::ssize(batches_));
+    store_big_endian(batch.data(), base.value());
+    batches_.push_back(std::move(batch));
+    co_return base;
+  }
+  Task<Result<MetadataSlice>> read(TopicId, PartitionIndex, Offset from) override {
+    const Offset end(is_lagging ? 0 : std::ssize(batches_));
+    Bytes batch;
+    if (from < end) batch = batches_.at(static_cast<std::size_t>(from.value()));
+    co_return MetadataSlice{protocol::Records::owning(std::move(batch)), end};
+  }
+  Task<Result<Offset>> log_start(PartitionIndex) override { co_return Offset(0); }
+  Task<Result<Offset>> committed_end(PartitionIndex) override {
+    if (is_lagging) co_return fail(ErrorCode::offset_not_available);
+    co_return Offset(std::ssize(batches_));
+  }
+
+  bool is_lagging = false;
+
+ private:
+  std::vector<Bytes> batches_;
+};
+
+/// It accepts all writes and has no objects, unless `status` is set.
+class EmptyServer final : public runtime::HttpClient {
+ public:
+  explicit EmptyServer(runtime::Clock& clock) : clock_(clock) {}
+  Task<Result<runtime::HttpReply>> send(const runtime::HttpCall& call) override {
+    co_await clock_.sleep_for(delay);
+    co_return runtime::HttpReply{.status = status.value_or(call.method == "GET" ? 404 : 200)};
+  }
+
+  std::optional<int> status;
+  Duration delay = std::chrono::milliseconds(1);
+
+ private:
+  runtime::Clock& clock_;
+};
+
+class UnknownStates : public ::testing::Test {
+ protected:
+  UnknownStates() {
+    using metadata::testing::Cluster;
+    (void)cluster.create_one(Cluster::assigned(std::string(config::remote_metadata_topic), {{1}}));
+    tier.adopt(image(), {}, "cluster");
+  }
+  ~UnknownStates() override { EXPECT_TRUE(run(stop())); }
+
+  template <class T>
+  Result<T> run(Task<Result<T>> task) {
+    return run_task(simulation, process, std::move(task));
+  }
+  Task<Result<>> stop() {
+    co_await tier.stop();
+    co_return Result<>();
+  }
+  std::shared_ptr<const metadata::Image> image() const {
+    return std::make_shared<const metadata::Image>(cluster.image);
+  }
+  void add_event(SegmentState state) {
+    tiering::SegmentEvent event{key, "deleted", {.id = {1, 1}, .next = Offset(2), .size = 1}};
+    event.segment.state = state;
+    event.is_update = state != SegmentState::copy_started;
+    const Bytes value = tiering::encode_event(event);
+    record::BatchBuilder batch;
+    batch.append(0, std::nullopt, value);
+    ASSERT_TRUE(run(topic.append({}, PartitionIndex(0), batch.build())));
+  }
+  Result<std::optional<std::string>> listed_topic() {
+    return run(find_listed_topic(process.shard().clock(), topic, image()));
+  }
+
+  world::World simulation{1};
+  world::Process& process = simulation.start("node");
+  metadata::testing::Cluster cluster;
+  const tiering::PartitionKey key{TopicId{5, 5}, PartitionIndex(0)};
+  LaggingTopic topic;
+  EmptyServer server{process.shard().clock()};
+  RemoteTier tier{RemoteSeams{process.shard(), process.disk(), server},
+                  {.location = config::S3Location{.bucket = "bucket",
+                                                  .endpoint = "https://store.invalid",
+                                                  .access_key_id = "id",
+                                                  .secret_access_key = "secret"},
+                   .memory_bytes = std::size_t{64} << 20},
+                  {BrokerId(1), "/none"},
+                  topic,
+                  [](const status::RemoteStore&) {}};
+};
+
+TEST_F(UnknownStates, a_segment_is_listed_until_its_deletion_has_finished) {
+  for (const SegmentState state :
+       {SegmentState::copy_started, SegmentState::copy_finished, SegmentState::delete_started}) {
+    add_event(state);
+    EXPECT_EQ(listed_topic().value(), "deleted");
+  }
+  add_event(SegmentState::delete_finished);
+  EXPECT_EQ(listed_topic().value(), std::nullopt);
+}
+
+TEST_F(UnknownStates, a_lagging_high_watermark_does_not_prove_that_nothing_was_uploaded_U30) {
+  add_event(SegmentState::copy_started);
+  add_event(SegmentState::copy_finished);
+  topic.is_lagging = true;
+  EXPECT_EQ(code_of(listed_topic()), ErrorCode::replica_not_available);
+  EXPECT_EQ(code_of(run(tier.remainder(key))), ErrorCode::replica_not_available);
+}
+
+TEST_F(UnknownStates, a_probe_that_is_under_way_does_not_prove_that_the_store_works_U31) {
+  server.status = 400;
+  server.delay = std::chrono::seconds(8);
+  EXPECT_EQ(code_of(run(tier.check_store())), ErrorCode::network_exception);
+}
+
+TEST_F(UnknownStates, status_404_to_every_request_does_not_prove_a_deletion_U33) {
+  add_event(SegmentState::copy_started);
+  add_event(SegmentState::copy_finished);
+  simulation.run_for(std::chrono::milliseconds(500));  // for the owner mark
+  server.status = 404;
+  EXPECT_FALSE(run(tier.delete_segments({.partition = key}, tiering::Tiering::disabled)));
+  EXPECT_EQ(listed_topic().value(), "deleted");
+}
+
+}  // namespace
+}  // namespace cairn::remote::unknown_states_test
