@@ -87,6 +87,13 @@ runtime::Task<Vitals::Totals> Vitals::totals() {
   co_return sum;
 }
 
+/// The wait after a step of the clock begins when a shard notices it, which one without logs would
+/// only do once it has some.
+runtime::Task<> Vitals::read_retention_clocks() {
+  auto read = [](DataSide& side) { return side.environment.retention_time_ms(); };
+  co_await runtime::call_on_each(shard_, shards_, read);
+}
+
 /// Samples are taken at multiples of the interval, so that those of all brokers can be added up.
 runtime::Task<> Vitals::sample_traffic() {
   runtime::Clock& clock = shard_.clock();
@@ -97,6 +104,7 @@ runtime::Task<> Vitals::sample_traffic() {
     const WallTime next =
         earliest + sample_interval - earliest.time_since_epoch() % sample_interval;
     if (!co_await clock.sleep_for(next - clock.wall())) co_return;
+    co_await read_retention_clocks();
     const Totals now = co_await totals();
     const Instant earlier = std::exchange(sampled, clock.now());
     const double seconds = to_seconds(sampled - earlier);

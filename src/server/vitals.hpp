@@ -35,6 +35,7 @@ class Vitals {
 
   static Totals totals_of(const DataSide& side);
   runtime::Task<Totals> totals();
+  runtime::Task<> read_retention_clocks();
 
   const Seams& seams_;
   const std::vector<std::unique_ptr<DataSide>>& shards_;

@@ -37,6 +37,9 @@ void fields(Is<DamagedReplica> auto& replica, auto& field) {
   field("first_corrupt", replica.first_corrupt)("loss", replica.loss);
   field("is_ahead_of_metadata", replica.is_ahead_of_metadata);
 }
+void fields(Is<IgnoredStep> auto& step, auto& field) {
+  field("step_ms", step.step_ms)("left_ms", step.left_ms);
+}
 void fields(Is<ForeignVoter> auto& voter, auto& field) { field("id", voter.id); }
 void fields(Is<Certificate> auto& certificate, auto& field) {
   field("subject", certificate.subject)("expires", certificate.expires);
@@ -144,6 +147,7 @@ void lists(Is<Report> auto& report, auto list) {
   list("directory", report.directories);
   list("published_directory", report.published_directories);
   list("damaged_replica", report.damaged_replicas);
+  list("ignored_step", report.ignored_steps);
   list("foreign_voter", report.foreign_voters);
   list("certificate", report.certificates);
   list("traffic", report.traffic);

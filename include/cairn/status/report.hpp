@@ -67,6 +67,12 @@ struct DamagedReplica {
   bool is_ahead_of_metadata = false;
 };
 
+/// A forward step of the broker's clock that retention and compaction ignore on one shard.
+struct IgnoredStep {
+  std::int64_t step_ms = 0;
+  std::int64_t left_ms = 0;  // until it counts
+};
+
 /// A voter that has responded to this node with another cluster ID.
 struct ForeignVoter {
   BrokerId id = no_broker;
@@ -202,6 +208,7 @@ struct Report {
   std::vector<Directory> directories;            // of this node
   std::vector<Directory> published_directories;  // the unhealthy ones of all brokers
   std::vector<DamagedReplica> damaged_replicas;
+  std::vector<IgnoredStep> ignored_steps;
   std::vector<ForeignVoter> foreign_voters;
   std::vector<Certificate> certificates;
   std::vector<Traffic> traffic;  // oldest first

@@ -123,6 +123,15 @@ void add_damaged_replicas(Broker& broker, status::Report& report) {
   }
 }
 
+void add_ignored_step(Broker& broker, status::Report& report) {
+  storage::Environment& environment = broker.partitions.directories().environment();
+  environment.retention_time_ms();  // notices a step since the last check of retention
+  const auto& step = environment.retention_clock.ignored_step();
+  if (!step) return;
+  const Duration left = step->counts_at - environment.clock.now();
+  report.ignored_steps.push_back({step->length.count(), left / std::chrono::milliseconds(1)});
+}
+
 /// A broker with a stalled disk closes its client connections, so the others report for it.
 void add_published_directories(const metadata::Image& image, status::Report& report) {
   for (const auto& [id, broker] : image.brokers) {
@@ -288,6 +297,7 @@ status::Report report_of_shard(Broker& broker, const Wanted& wanted) {
   if (wanted.connections) add_connections(broker, report);
   const auto image = broker.image();
   if (wanted.node) add_damaged_replicas(broker, report);
+  if (wanted.node) add_ignored_step(broker, report);
   if (wanted.node && broker.partitions.tiered_logs() != nullptr)
     broker.partitions.tiered_logs()->describe_node(report);
   if (wanted.node && broker.share.is_first()) add_published_directories(*image, report);

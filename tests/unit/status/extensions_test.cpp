@@ -47,6 +47,8 @@ TEST(Extensions, status_items_of_a_node_are_json) {
               R"("recovering_logs":6,"uncleanable_logs":7,"strays":8,"first_stray":"b",)"
               R"("metadata_disk_full":true,"connections":9,"max_connections":10,)"
               R"("max_connections_per_ip":11})");
+  expect_item(&Report::ignored_steps, {.step_ms = 2, .left_ms = 3},
+              R"({"type":"ignored_step","step_ms":2,"left_ms":3})");
   expect_item(&Report::foreign_voters, {.id = BrokerId(2)}, R"({"type":"foreign_voter","id":2})");
   expect_item(&Report::certificates, {.subject = "a", .expires = 2, .valid_from = 1},
               R"({"type":"certificate","subject":"a","expires":2,"valid_from":1})");

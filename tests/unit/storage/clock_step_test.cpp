@@ -59,6 +59,34 @@ TEST_F(ClockStep, of_a_few_minutes_counts_at_once) {
   EXPECT_EQ(deleted_after(1s), 1U);
 }
 
+TEST_F(ClockStep, that_undoes_backward_steps_counts_at_once_W1) {
+  start(1h);
+  for (const auto skew : {-6min, -12min, -18min, -1440min, -600min}) {
+    step_to(skew);
+    EXPECT_EQ(deleted_after(1min), 0U);
+  }
+  step_to(0h);
+  EXPECT_EQ(deleted_after(56min), 1U);
+}
+
+TEST_F(ClockStep, beyond_the_time_before_a_backward_step_is_ignored_X7) {
+  start(168h);
+  step_to(-24h);
+  EXPECT_EQ(deleted_after(1min), 0U);
+  step_to(std::chrono::years(1));
+  EXPECT_EQ(deleted_after(1min), 0U);
+}
+
+TEST_F(ClockStep, back_to_a_time_that_was_corrected_a_day_ago_is_ignored_X7) {
+  ASSERT_TRUE(stage.open());
+  step_to(-std::chrono::years(1));
+  stage.environment().retention_time_ms();
+  stage.world().run_for(25h);
+  const std::int64_t corrected = stage.environment().retention_time_ms();
+  step_to(0h);
+  EXPECT_EQ(stage.environment().retention_time_ms(), corrected);
+}
+
 TEST_F(ClockStep, does_not_end_the_compaction_lag_X7) {
   stage.options = compacted();
   stage.options.cleaning.min_lag_ms = 3'600'000;
