@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cairn/balance/plan.hpp>
+#include <cairn/base/display.hpp>
 
 namespace cairn::balance {
 namespace {
@@ -74,9 +75,9 @@ std::string_view to_string(Reason reason) {
 
 std::string_view to_string(Cause cause) {
   constexpr std::string_view names[] = {
-      "too_few_brokers", "no_room",         "too_few_racks", "no_leader", "tiered",
-      "excluded",        "half_down",       "corrupt",       "moving",    "out_of_sync",
-      "broker_down",     "broker_starting", "freeing_space"};
+      "too_few_brokers", "no_room",         "too_few_racks", "no_leader",     "tiered",
+      "excluded",        "half_down",       "corrupt",       "moving",        "out_of_sync",
+      "broker_down",     "broker_starting", "freeing_space", "unhealthy_disk"};
   return names[static_cast<std::size_t>(cause)];
 }
 
@@ -115,6 +116,19 @@ std::string describe(const Obstacle& obstacle) {
         "broker {} has room for more replicas once file.delete.delay.ms has passed for those that "
         "have left its file system",
         obstacle.broker);
+  }
+  if (obstacle.cause == Cause::unhealthy_disk) {
+    return fmt::format(
+        "broker {} receives its share once its log directory {} is healthy; repair the disk, or "
+        "remove it with `cairn cluster decommission`",
+        obstacle.broker, obstacle.directory);
+  }
+  if (obstacle.cause == Cause::broker_starting && obstacle.extended_settle > Duration::zero()) {
+    return fmt::format(
+        "replicas are evened out once broker {} has run for {}: its repeated restarts have "
+        "extended "
+        "cairn.balancer.settle.ms",
+        obstacle.broker, human_duration(obstacle.extended_settle));
   }
   if (!obstacle.partition && obstacle.cause == Cause::no_room) {
     return fmt::format(

@@ -22,6 +22,17 @@ std::int64_t allowance_of(const Directory& directory, int percent) {
                   (directory.total_bytes - directory.other_bytes) / 10);
 }
 
+/// A directory's journal and preallocated space appear only once it is written to. The margin has
+/// room for those of one directory, so each further one on the volume needs its own.
+std::int64_t without_working_space(std::int64_t allowance, std::int64_t total_bytes,
+                                   std::int64_t directories) {
+  constexpr std::int64_t default_journal_bytes = std::int64_t{1} << 30;
+  if (total_bytes <= 0 || allowance <= 0 || MUTANT("W7")) return allowance;
+  const std::int64_t each =
+      std::min(total_bytes / 100 * disk_margin_percent, default_journal_bytes);
+  return std::max(allowance - (directories - 1) * each, allowance / 2);
+}
+
 bool is_active(const Broker& broker) { return broker.state <= BrokerState::starting; }
 
 /// Removes the replicas beyond `factor` that the cluster needs least.
@@ -78,6 +89,7 @@ void Layout::add_volumes() {
       disk.volume = known.try_emplace(directory.volume, disk.volume).first->second;
     volumes.resize(std::max<std::size_t>(volumes.size(), disk.volume + 1));
     sums.resize(volumes.size());
+    ++volumes[disk.volume].directories;
     volumes[disk.volume].peak += disk.peak;
     volumes[disk.volume].freeing_bytes += directory.freeing_bytes;
     Directory& sum = sums[disk.volume];
@@ -88,7 +100,9 @@ void Layout::add_volumes() {
   }
   for (std::size_t i = 0; i < volumes.size(); ++i) {
     sums[i].other_bytes = std::max<std::int64_t>(sums[i].other_bytes - sums[i].log_bytes, 0);
-    volumes[i].allowance = allowance_of(sums[i], goals.max_disk_percent - disk_margin_percent);
+    volumes[i].allowance =
+        without_working_space(allowance_of(sums[i], goals.max_disk_percent - disk_margin_percent),
+                              sums[i].total_bytes, volumes[i].directories);
     sums[i].log_bytes = 0;
     volumes[i].is_filled_by_others = is_past_limit(sums[i], goals.max_disk_percent);
   }
@@ -357,6 +371,7 @@ void Layout::obstruct(Reason goal, Cause cause, Index node, const Part* part,
   if (is_new) {
     at->second = {goal, cause, node == nowhere ? no_broker : nodes[node].broker.id,
                   std::move(directory)};
+    if (node != nowhere) at->second.extended_settle = nodes[node].broker.extended_settle;
     if (part != nullptr) at->second.partition = name_of(*part);
     if (part != nullptr && cause <= Cause::too_few_racks && cause != Cause::no_room &&
         goal != Reason::racks)

@@ -66,6 +66,7 @@ struct Volume {
   std::int64_t allowance = 0;  // for logs, beside the files that exist now
   std::int64_t peak = 0;       // of its disks together
   std::int64_t freeing_bytes = 0;
+  std::int64_t directories = 0;
   bool is_filled_by_others = false;  // it would be past the limit without any log
 };
 

@@ -2,6 +2,8 @@
 // Runs the phases in order, and turns the difference that they made into moves.
 #include <algorithm>
 
+#include <cairn/base/mutant.hpp>
+
 #include "layout.hpp"
 
 namespace cairn::balance {
@@ -59,6 +61,21 @@ void wait_for_space(Layout& layout) {
   }
 }
 
+/// A round must not end before a broker that has joined, or is empty, can take its share. The other
+/// receivers do not wait, because the disk may never recover.
+void wait_for_disks(Layout& layout) {
+  for (const Index node : layout.all_nodes()) {
+    const Node& one = layout.nodes[node];
+    const bool lacks_share = layout.goals.receivers.ids.contains(one.broker.id) ||
+                             (one.is_receiver && one.replicas == 0);
+    if (!lacks_share || one.broker.state != BrokerState::live || one.broker.is_drained) continue;
+    for (const Directory& directory : one.broker.directories) {
+      if (directory.awaits_health && !directory.is_drained && !MUTANT("W5"))
+        layout.obstruct(Reason::replicas, Cause::unhealthy_disk, node, nullptr, directory.path);
+    }
+  }
+}
+
 bool has_copies(const Layout& layout) {
   return std::ranges::any_of(layout.all_slots(), [&](Index slot) { return layout.is_copy(slot); });
 }
@@ -81,6 +98,7 @@ void even_out(Layout& layout) {
   }
   level_directories(layout);
   wait_for_space(layout);
+  wait_for_disks(layout);
   // A broker that is starting changes the shares in a moment, and one that is down may not.
   const bool starts = std::ranges::any_of(layout.nodes, [](const Node& node) {
     return node.broker.state == BrokerState::starting && !node.broker.is_drained;

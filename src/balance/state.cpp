@@ -119,6 +119,8 @@ State State::decode(const Entries& entries) {
   }
   for (const auto manual : elements_of(entries, "state.manual"))
     state.manual.insert(partition_of(manual));
+  for (const std::string_view one : elements_of(entries, "state.settling"))
+    state.settling[BrokerId(field_of(one, 0))] = std::chrono::milliseconds(field_of(one, 1));
   return state;
 }
 
@@ -131,12 +133,16 @@ Entries State::encode() const {
     return fmt::format("{}:{}:{}:{}", partition(one.first), one.second.from, one.second.to,
                        to_string(one.second.reason));
   };
+  const auto settle = [](const auto& one) {
+    return fmt::format("{}:{}", one.first, std::min<std::int64_t>(one.second.count(), INT32_MAX));
+  };
   Entries entries;
   set_entry(entries, "state.members", list_of(members, member));
   set_entry(entries, "state.receivers", text_of(receivers));
   set_entry(entries, "state.lost", text_of({.ids = lost}));
   set_entry(entries, "state.moves", list_of(moves, move));
   set_entry(entries, "state.manual", list_of(manual, partition));
+  set_entry(entries, "state.settling", list_of(settling, settle));
   set_entry(entries, "state.served", served);
   set_entry(entries, "state.new.cluster", is_new_cluster ? "true" : "");
   return entries;
@@ -166,6 +172,7 @@ void State::add_manual(const PartitionKey& key) {
 
 void State::end_round() {
   receivers = {};
+  settling.clear();
   manual.clear();
 }
 

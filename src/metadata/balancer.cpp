@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <cairn/base/display.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/metadata/balancer.hpp>
 #include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/metadata/reassignments.hpp>
@@ -83,9 +84,13 @@ void Balancer::review_members(const Input& input, BalancerOrders& orders) const 
       orders.recovered.push_back(id);
   }
   for (const BrokerId id : presence_.brokers()) {
-    if (presence_.state_of(id, settings, input.now) == BrokerState::lost &&
-        presence_.has_unavailable_replicas(id))
+    const BrokerState state = presence_.state_of(id, settings, input.now);
+    if (state == BrokerState::lost && presence_.has_unavailable_replicas(id))
       orders.lost.push_back(id);
+    if (state == BrokerState::starting) {
+      orders.settling[id] =
+          std::chrono::floor<std::chrono::milliseconds>(presence_.settle_time(id, settings));
+    }
   }
 }
 
@@ -214,6 +219,13 @@ bool Balancer::has_reports(const Input& input) const {
   });
 }
 
+/// Without its report, it is unknown whether a broker that has joined can take a share.
+bool Balancer::lacks_report_of_receiver(const Input& input) const {
+  return !MUTANT("W6") && std::ranges::any_of(input.status.state.receivers.ids, [&](BrokerId id) {
+    return input.status.agents.contains(id) && input.image.is_active(id) && !disks_.contains(id);
+  });
+}
+
 bool Balancer::needs_plan(const Input& input) {
   const balance::Status& status = input.status;
   Situation situation{.settings = status.settings, .receivers = status.state.receivers};
@@ -285,6 +297,7 @@ void Balancer::make_plan(const Input& input, bool is_idle, BalancerOrders& order
     return input.image.is_active(one.first) && one.second.report->moves_directories;
   });
   const bool is_waiting =
+      lacks_report_of_receiver(input) ||
       std::ranges::any_of(plan.obstacles, [](const balance::Obstacle& obstacle) {
         return obstacle.is_temporary() && !is_urgent(obstacle.goal);
       });

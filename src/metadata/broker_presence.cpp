@@ -97,11 +97,15 @@ balance::BrokerState BrokerPresence::state_of(BrokerId id, const balance::Settin
   if (found == seen_.end()) return down;
   const Seen& seen = found->second;
   if (!seen.is_active) return now >= seen.since + settings.repair_delay ? lost : down;
+  return now >= seen.since + settle_time(id, settings) ? live : starting;
+}
+
+Duration BrokerPresence::settle_time(BrokerId id, const balance::Settings& settings) const {
   Duration settle = settings.settle;
-  for (std::size_t i = 2; i < seen.returns.size() && settle < longest_settle; ++i) {
+  for (std::size_t i = 2; i < seen_.at(id).returns.size() && settle < longest_settle; ++i) {
     settle = std::min(2 * settle, longest_settle);
   }
-  return now >= seen.since + settle ? live : starting;
+  return settle;
 }
 
 bool BrokerPresence::has_lost_directory(BrokerId id, const balance::Settings& settings,

@@ -90,8 +90,8 @@ void add_directory_facts(const Image& image, balance::Cluster& cluster) {
     std::int16_t position = 0;
     for (balance::Directory& directory : broker.directories) {
       const auto condition = conditions.find(directory.id);
-      directory.accepts &=
-          condition == conditions.end() || condition->second.state == log::DiskState::healthy;
+      if (condition != conditions.end() && condition->second.state != log::DiskState::healthy)
+        directory.set_unhealthy();
       if (!directory.id.is_reserved()) positions[directory.id] = position;
       ++position;
     }

@@ -20,6 +20,8 @@ constexpr Duration busy_report_interval = std::chrono::seconds(1),
                    report_interval = std::chrono::seconds(15);
 constexpr Duration report_interval_per_log = std::chrono::microseconds(500);
 constexpr Duration idle_sample_interval = std::chrono::seconds(5);
+/// Longer than the pause between two of the controller's plans.
+constexpr Duration pause_after_arrivals = std::chrono::seconds(3);
 /// Fewer requests say little about a percentile.
 constexpr std::uint64_t least_produce_requests = 20;
 /// A follower that was held back fetches again after this long.
@@ -150,6 +152,7 @@ Task<bool> BalancerAgent::move_directories(const metadata::Image& image,
       (void)co_await move_to(id, move.from);
     }
   }
+  const bool is_postponed = postpone_evening_out(status, next);
   for (const balance::DirectoryMove& move : next) {
     directory_moves_[move.partition] = move;
     if (!limits_directory_moves_) co_await set_pace();
@@ -159,7 +162,19 @@ Task<bool> BalancerAgent::move_directories(const metadata::Image& image,
                   moved.error().message());
     directory_moves_.erase(move.partition);
   }
-  co_return !directory_moves_.empty();
+  co_return is_postponed || !directory_moves_.empty();
+}
+
+/// The controller's plan has counted on the free space, and chosen the directories of the replicas
+/// that are yet to arrive. Returns whether it has removed a move.
+bool BalancerAgent::postpone_evening_out(const balance::Status& status,
+                                         std::vector<balance::DirectoryMove>& moves) {
+  const Instant now = data_.shard().clock().now();
+  const auto arrives = [this](const auto& move) { return move.second.to == data_.config.node_id; };
+  if (std::ranges::any_of(status.state.moves, arrives))
+    evens_out_from_ = now + pause_after_arrivals;
+  if (now >= evens_out_from_) return false;
+  return std::erase_if(moves, [](const auto& move) { return !is_urgent(move.reason); }) > 0;
 }
 
 /// A move to the directory that has the log ends any other move of it.

@@ -37,6 +37,8 @@ class BalancerAgent {
   runtime::Task<> report_if_due();
   runtime::Task<bool> move_directories(const metadata::Image& image, const balance::Status& status,
                                        const protocol::DescribeLogDirsResponse& log_dirs);
+  bool postpone_evening_out(const balance::Status& status,
+                            std::vector<balance::DirectoryMove>& moves);
   runtime::Task<Result<>> move_to(TopicPartition id, std::string path);
   runtime::Task<> set_pace();
   runtime::Task<Totals> totals();
@@ -51,6 +53,7 @@ class BalancerAgent {
   Instant next_report_{};
   balance::FreedSpace freed_space_;
   std::map<TopicPartition, balance::DirectoryMove> directory_moves_;  // started here
+  Instant evens_out_from_{};
   bool limits_directory_moves_ = false;
   balance::Pace pace_;
   Totals sampled_;

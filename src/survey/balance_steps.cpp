@@ -46,6 +46,24 @@ void mark_corrupt_sources(const diagnosis::Facts& facts, balance::Cluster& clust
   }
 }
 
+/// What the controller's round waits for, and no response of Kafka's shows.
+void mark_waits_of_round(const diagnosis::Facts& facts, const balance::Status& status,
+                         balance::Cluster& cluster) {
+  if (status.mode != balance::Mode::on || !status.state.has_round()) return;
+  for (balance::Broker& broker : cluster.brokers) {
+    if (broker.state != balance::BrokerState::live) continue;
+    const auto settling = status.state.settling.find(broker.id);
+    if (settling != status.state.settling.end()) {
+      broker.state = balance::BrokerState::starting;
+      if (settling->second > status.settings.settle) broker.extended_settle = settling->second;
+    }
+    for (balance::Directory& directory : broker.directories) {
+      const status::Directory* const health = facts.broker(broker.id)->health_of(directory.path);
+      if (health != nullptr && health->state != log::DiskState::healthy) directory.set_unhealthy();
+    }
+  }
+}
+
 }  // namespace
 
 void finish_balance(Inquiry& inquiry) {
@@ -77,6 +95,7 @@ void finish_balance(Inquiry& inquiry) {
   diagnosis::BalanceFacts facts{.status = balance::Status::decode(inquiry.balancer)};
   inquiry.facts.status.awaits_share = facts.status.state.awaits_share();
   facts.cluster = std::move(builder).finish(facts.status);
+  mark_waits_of_round(inquiry.facts, facts.status, facts.cluster);
   inquiry.facts.balance = std::move(facts);
 }
 

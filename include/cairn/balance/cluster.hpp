@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <cairn/base/ids.hpp>
+#include <cairn/base/time.hpp>
 
 namespace cairn::balance {
 
@@ -22,6 +23,12 @@ struct Directory {
   bool is_drained = false;
   std::uint64_t volume = 0;        // equal for directories on one file system; 0 if unknown
   std::int64_t freeing_bytes = 0;  // of deleted replicas whose files still exist
+  bool awaits_health = false;      // it would accept replicas if its disk were healthy
+
+  void set_unhealthy() {
+    awaits_health |= accepts;
+    accepts = false;
+  }
 };
 
 enum class BrokerState : std::uint8_t {
@@ -43,6 +50,8 @@ struct Broker {
   std::vector<Directory> directories = {};  // those that are online; empty if unknown
   /// Of the topics that the Cluster omits.
   std::int64_t other_replicas = 0, other_leaders = 0;
+  /// How long a starting broker must run, if that is more than cairn.balancer.settle.ms; else zero.
+  Duration extended_settle{};
 };
 
 struct Replica {

@@ -98,6 +98,7 @@ enum class Cause : std::uint8_t {
   broker_down,
   broker_starting,
   freeing_space,
+  unhealthy_disk,
 };
 std::string_view to_string(Cause cause);
 
@@ -110,6 +111,7 @@ struct Obstacle {
   std::optional<TopicPartition> partition = {};  // the first of those concerned
   std::size_t partitions = 0;
   BrokerId down_broker = no_broker;  // one that could take the replica if it ran
+  Duration extended_settle{};        // of the broker
 
   bool is_temporary() const { return cause >= Cause::moving; }
 };

@@ -60,6 +60,9 @@ struct State {
   std::set<PartitionKey> manual = {};
   std::string served = {};      // the last value of cairn.balancer.requested that began a round
   bool is_new_cluster = false;  // a node with the balancer has created the cluster
+  /// The brokers for which the round waits, each with the time for which it must have run. Only
+  /// clients read it.
+  std::map<BrokerId, std::chrono::milliseconds> settling = {};
 
   static State decode(const Entries& entries);
   /// Empty values are omitted.

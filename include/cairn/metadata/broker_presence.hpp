@@ -22,6 +22,8 @@ class BrokerPresence {
   /// The registered brokers, and the unregistered ones that have replicas.
   std::vector<BrokerId> brokers() const;
   balance::BrokerState state_of(BrokerId id, const balance::Settings& settings, Instant now) const;
+  /// How long an active broker must have run to be live. REQUIRES: it is one of brokers().
+  Duration settle_time(BrokerId id, const balance::Settings& settings) const;
   bool has_lost_directory(BrokerId id, const balance::Settings& settings, Instant now) const;
   /// Since when it has been active, or absent.
   Instant since(BrokerId id) const { return seen_.at(id).since; }

@@ -45,9 +45,11 @@ std::string copies_text(const std::vector<diagnosis::Copy>& copies) {
 std::string mode_text(const diagnosis::BalanceReport& report) {
   const balance::Status& status = report.facts.status;
   const bool has_round = status.mode == balance::Mode::on && status.state.has_round();
-  std::string text =
-      fmt::format("the balancer is {}: {}\n", to_string(status.mode),
-                  has_round ? "it is evening out the cluster" : explain(status.mode));
+  const bool waits = report.plan->is_waiting() && report.plan->empty() && report.copies.empty();
+  const std::string_view round =
+      waits ? "it waits to even out the cluster" : "it is evening out the cluster";
+  std::string text = fmt::format("the balancer is {}: {}\n", to_string(status.mode),
+                                 has_round ? round : explain(status.mode));
   for (const balance::Drain& drain : status.settings.drains) {
     text += fmt::format("decommissioning {}broker {}\n",
                         drain.directory.empty() ? "" : printable(drain.directory) + " on ",

@@ -31,7 +31,7 @@ void print_balance(const Globals& globals, const diagnosis::BalanceReport& repor
       (status.state.has_round() ||
        (!report.plan->moves.empty() && is_urgent(report.plan->moves.back().reason)));
   if (report.plan->empty() && report.copies.empty()) {
-    say("\nnothing to move\n");
+    say("\nnothing to move{}\n", report.plan->is_waiting() ? " yet" : "");
   } else if (!report.plan->empty() && !is_automatic) {
     say("\n`cairn cluster balance --run` runs this plan\n");
   }

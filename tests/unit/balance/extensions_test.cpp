@@ -62,6 +62,8 @@ TEST(Extensions, the_balancer_state_is_text) {
        {"cairn.balancer.state.served", "1700000000000"},
        {"cairn.balancer.state.new.cluster", "true"}});
   expect_state({.receivers = {.all = true}}, {{"cairn.balancer.state.receivers", "*"}});
+  expect_state({.settling = {{BrokerId(2), std::chrono::seconds(80)}}},
+               {{"cairn.balancer.state.settling", "2:80000"}});
   expect_state({}, {});
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the planner does about racks that return or are missing, and about shared file systems.
+// What the planner does about racks that return or are missing, shared file systems, and unhealthy
+// disks.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -71,6 +72,18 @@ TEST(PlanForVolumes, fills_a_shared_file_system_once) {
   EXPECT_LE(made.bytes_to_copy(), 80 * gib);
 }
 
+TEST(PlanForVolumes, leaves_room_for_the_journal_of_each_directory_W7) {
+  constexpr std::int64_t mib = 1 << 20;
+  Cluster cluster = brokers(2);
+  for (int i = 0; i < 400; ++i) add_partition(cluster, "t", {1}, mib);
+  broker(cluster, 2).directories.clear();
+  for (const char* path : {"/a", "/b", "/c"})
+    broker(cluster, 2).directories.push_back({.path = path, .total_bytes = 100 * mib, .volume = 7});
+  const Plan made = plan(cluster, filling(2));
+  EXPECT_GE(made.bytes_to_copy(), 65 * mib);
+  EXPECT_LE(made.bytes_to_copy(), 70 * mib);
+}
+
 TEST(PlanForVolumes, keeps_even_empty_replicas_off_a_disk_that_other_files_have_filled) {
   Cluster cluster = brokers(3);
   for (int i = 0; i < 6; ++i) add_partition(cluster, "t", {1}, 0);
@@ -88,6 +101,39 @@ TEST(PlanForVolumes, waits_for_the_files_of_replicas_that_have_left) {
   const Plan made = plan(cluster, filling(2));
   EXPECT_EQ(made.bytes_to_copy(), 0);
   EXPECT_TRUE(made.is_waiting());
+}
+
+/// Three full brokers, and broker 4, whose disk is unhealthy.
+Cluster with_unhealthy_receiver() {
+  Cluster cluster = brokers(4);
+  add_striped(cluster, "t", std::vector<std::int64_t>(20, gib));
+  broker(cluster, 4).directories.front().set_unhealthy();
+  return cluster;
+}
+
+TEST(PlanForDisks, waits_for_a_receiver_with_an_unhealthy_disk_W5) {
+  for (const Goals& goals : {filling(4), Goals{.receivers = {.all = true}}}) {
+    const Plan made = plan(with_unhealthy_receiver(), goals);
+    EXPECT_EQ(made.bytes_to_copy(), 0);
+    ASSERT_TRUE(made.is_waiting());
+    EXPECT_THAT(describe(made.obstacles.at(0)),
+                ::testing::HasSubstr("broker 4 receives its share once its log directory /a"));
+  }
+}
+
+TEST(PlanForDisks, fills_the_other_receivers_meanwhile) {
+  Cluster cluster = with_unhealthy_receiver();
+  add_broker(cluster);
+  EXPECT_GT(plan(cluster, {.receivers = {.ids = {BrokerId(4), BrokerId(5)}}}).bytes_to_copy(), 0);
+}
+
+TEST(PlanForDisks, waits_neither_outside_a_round_nor_for_a_cordoned_directory) {
+  Cluster cluster = with_unhealthy_receiver();
+  EXPECT_FALSE(plan(cluster, {}).is_waiting());
+  Directory& directory = broker(cluster, 4).directories.front();
+  directory = {.path = "/a", .accepts = false};
+  directory.set_unhealthy();
+  EXPECT_FALSE(plan(cluster, filling(4)).is_waiting());
 }
 
 }  // namespace

@@ -23,6 +23,7 @@ struct BalancedCluster : Cluster {
   Instant now{};
   std::int64_t partition_bytes = gib;
   std::map<int, std::int64_t> other_bytes;  // on each broker's disk of 100 GiB
+  std::set<int> without_report;
   std::chrono::seconds copy_time{3};
   std::optional<Duration> leader_check_interval = std::chrono::hours(24);
   std::vector<balance::Step> copies;
@@ -94,7 +95,7 @@ struct BalancedCluster : Cluster {
   LoadReports reports() const {
     LoadReports all;
     for (const auto& [id, broker] : image.brokers) {
-      if (broker.fenced) continue;
+      if (broker.fenced || without_report.contains(id.value())) continue;
       protocol::DescribeLogDirsResponse response;
       auto& directory = response.results.emplace_back();
       directory.log_dir = "/data";

@@ -89,6 +89,33 @@ TEST_F(Balancing, makes_a_broker_that_keeps_failing_wait_longer_for_its_leaders)
   EXPECT_THAT(led, ElementsAre(4, 4, 4, 0, 0));
 }
 
+TEST_F(Balancing, publishes_the_settle_times_for_which_a_round_waits) {
+  for (int i = 0; i < 4; ++i) {
+    cluster.stop(1);
+    cluster.run(seconds(2));
+    cluster.start(1);
+    cluster.run(seconds(2));
+  }
+  EXPECT_TRUE(cluster.status().state.settling.empty());
+  cluster.join(4);
+  cluster.run(seconds(5));
+  EXPECT_THAT(cluster.status().state.settling, ElementsAre(std::pair(BrokerId(1), seconds(80)),
+                                                           std::pair(BrokerId(4), seconds(20))));
+  cluster.run(minutes(4));
+  EXPECT_THAT(cluster.replicas(), Each(9));
+  EXPECT_TRUE(cluster.status().state.settling.empty());
+}
+
+TEST_F(Balancing, keeps_the_share_of_a_new_broker_whose_report_is_late_W6) {
+  cluster.without_report = {4};
+  cluster.join(4);
+  cluster.run(minutes(5));
+  EXPECT_TRUE(cluster.copies.empty());
+  cluster.without_report.clear();
+  cluster.run(minutes(3));
+  EXPECT_THAT(cluster.replicas(), Each(9));
+}
+
 TEST_F(Balancing, repairs_after_fifteen_minutes_and_refills_a_broker_that_has_stayed_back) {
   grow_to_four();
   cluster.stop(2);
