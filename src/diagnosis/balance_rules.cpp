@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the balancer's planner says about the cluster: moves that must happen and cannot, and an
-// uneven load that no event will correct.
+// What the balancer's planner says about the cluster: moves that must happen and cannot, shares
+// that wait, and an uneven load that no event will correct.
 #include <algorithm>
 
 #include <cairn/diagnosis/balance_report.hpp>
@@ -41,6 +41,48 @@ void examine_evenness(Examination& exam, const BalanceReport& report) {
   exam.add(std::move(finding));
 }
 
+/// While a round makes progress, its obstacles come and go.
+void examine_round(Examination& exam, const BalanceReport& report) {
+  if (!report.copies.empty() || !report.plan->moves.empty()) return;
+  for (const balance::Obstacle& obstacle : report.plan->obstacles) {
+    if (!obstacle.is_temporary() || is_urgent(obstacle.goal)) continue;
+    Finding finding{.code = Code::balancer_waiting,
+                    .subject = broker_subject(obstacle.broker),
+                    .summary = fmt::format("the balancer waits for broker {}", obstacle.broker),
+                    .cause = describe(obstacle),
+                    .next_command = "cairn cluster balance"};
+    for (const BrokerId id : report.facts.status.state.receivers.ids)
+      finding.related.push_back(broker_subject(id));
+    if (obstacle.cause == balance::Cause::broker_starting) {
+      finding.later = {{"end the wait (restore the key afterwards)",
+                        "cairn config set broker default cairn.balancer.settle.ms=0"}};
+    }
+    exam.add(std::move(finding));
+  }
+}
+
+/// Returns whether a broker that was lost runs again, and waits for its share.
+bool examine_returned(Examination& exam, const BalanceReport& report) {
+  const balance::Status& status = report.facts.status;
+  bool waits = false;
+  for (const balance::BrokerLoad& load : report.plan->before) {
+    const auto member = status.state.members.find(load.id);
+    if (member == status.state.members.end() || member->second > 0) continue;
+    const auto after = std::ranges::find(report.plan->after, load.id, &balance::BrokerLoad::id);
+    if (report.state_of(load.id) != "live" || after->replicas <= load.replicas) continue;
+    waits = true;
+    exam.add({.code = Code::balancer_waiting,
+              .subject = broker_subject(load.id),
+              .summary = fmt::format("broker {} waits for its share of the replicas", load.id),
+              .cause = fmt::format("it was lost, so it must first run for {} "
+                                   "(cairn.balancer.repair.delay.ms)",
+                                   human_duration(status.settings.repair_delay)),
+              .next_command = "cairn cluster balance",
+              .later = {{"end the wait", "cairn cluster balance --run"}}});
+  }
+  return waits;
+}
+
 }  // namespace
 
 void examine_balance(Examination& exam) {
@@ -59,9 +101,10 @@ void examine_balance(Examination& exam) {
               .cause = describe(obstacle),
               .next_command = "cairn cluster balance"});
   }
-  const bool is_acting = (status.mode == balance::Mode::on && status.state.has_round()) ||
-                         !status.settings.drains.empty() || !report.copies.empty();
-  if (!is_acting) examine_evenness(exam, report);
+  const bool is_on = status.mode == balance::Mode::on;
+  if (is_on && status.state.has_round()) return examine_round(exam, report);
+  if (!status.settings.drains.empty() || !report.copies.empty()) return;
+  if (!is_on || !examine_returned(exam, report)) examine_evenness(exam, report);
 }
 
 }  // namespace cairn::diagnosis

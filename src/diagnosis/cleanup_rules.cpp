@@ -23,7 +23,10 @@ class CleanupRules {
   explicit CleanupRules(Examination& exam) : exam_(exam), now_(to_timestamp(exam.facts.taken)) {
     for (const auto& [id, broker] : exam.facts.brokers) {
       for (const Cleanup& log : broker.report.cleanups) {
-        if (exam.covers(log.partition)) logs_.push_back(&log);
+        if (!exam.covers(log.partition)) continue;
+        logs_.push_back(&log);
+        const auto step = exam.storage.ignored_steps.find(id);
+        if (step != exam.storage.ignored_steps.end()) stepped_.insert(*step);
       }
     }
     std::ranges::sort(logs_, {}, &Cleanup::partition);
@@ -94,6 +97,11 @@ class CleanupRules {
                            counted(last.last.deleted_segments, "segment"),
                            size_text(last.last.deleted_bytes), last.partition,
                            utc_text(last.last.deleted_at), last.last.deleted_for));
+    for (const auto& [id, step] : stepped_) {
+      note(fmt::format("retention by time is delayed: broker {} {}", id,
+                       describe_ignored_step(step)));
+    }
+    if (!stepped_.empty()) return;
     note("retention next deletes " + next_deletion());
     for (const Cleanup* log : logs_) {
       if (!log->is_tiered) examine_kept(*log);
@@ -203,6 +211,7 @@ class CleanupRules {
   Examination& exam_;
   std::int64_t now_;
   std::vector<const Cleanup*> logs_;
+  std::map<BrokerId, status::IgnoredStep> stepped_;  // of the leaders of those logs
 };
 
 }  // namespace

@@ -8,6 +8,15 @@
 #include <cairn/base/text.hpp>
 
 namespace cairn::diagnosis {
+namespace {
+
+/// "broker-1-coordinator". A client chooses its ID freely, so this only tidies the output.
+bool is_client_of_broker(std::string_view client_id) {
+  const auto words = text::split(client_id, '-');
+  return words.size() >= 3 && words[0] == "broker" && text::number<std::int32_t>(words[1]);
+}
+
+}  // namespace
 
 bool Examination::has(Code code, const Subject& subject) const {
   return std::ranges::any_of(
@@ -146,6 +155,7 @@ Subject partition_subject(const TopicPartition& partition) {
 Subject group_subject(const std::string& id) { return {Subject::Kind::group, id}; }
 
 std::vector<Subject> client_subjects(const HistoryEvent& event) {
+  if (is_client_of_broker(event.client_id)) return {{Subject::Kind::client, event.client_id}};
   const std::string user = event.principal.substr(event.principal.find(':') + 1);
   std::vector<Subject> subjects;
   for (const std::string& name : {event.client_id, user, event.principal, event.host}) {

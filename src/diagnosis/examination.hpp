@@ -61,6 +61,7 @@ void examine_partitions(Examination& exam);
 void examine_traffic(Examination& exam);
 void examine_disks(Examination& exam);
 void examine_cleanup(Examination& exam);
+void examine_clock_steps(Examination& exam);
 void examine_disk_health(Examination& exam);
 void examine_damage(Examination& exam);
 void examine_lag(Examination& exam);
@@ -76,6 +77,7 @@ void examine_backups(Examination& exam);
 void examine_balance(Examination& exam);
 void examine_tiering(Examination& exam);
 void note_topic_changes(Examination& exam);
+void note_kept_tombstones(Examination& exam);
 void note_client_activity(Examination& exam);
 void note_shared_group(Examination& exam);
 
@@ -120,7 +122,8 @@ std::optional<std::int64_t> throttle_of(const Facts& facts, std::span<const Brok
 Subject broker_subject(BrokerId id);
 Subject partition_subject(const TopicPartition& partition);
 Subject group_subject(const std::string& id);
-/// The ID, the user and the address of the event's client, as far as they are known.
+/// The ID, the user and the address of the event's client, as far as they are known. A broker's own
+/// client has only its ID, because it often shares the others with applications.
 std::vector<Subject> client_subjects(const HistoryEvent& event);
 
 /// The summary is "group ID SYMPTOM".

@@ -139,6 +139,7 @@ std::vector<std::string> notes_on(const Facts& facts, const Question& question) 
   if (question.subject.kind == Subject::Kind::group) examine_lag(exam);
   note_topic_changes(exam);
   examine_cleanup(exam);
+  note_kept_tombstones(exam);
   note_client_activity(exam);
   note_shared_group(exam);
   return std::move(exam.notes);
@@ -151,7 +152,7 @@ std::vector<Finding> diagnose(const Facts& facts, const Question& question) {
        {examine_cluster, examine_partitions, examine_backups, examine_traffic, examine_disks,
         examine_cleanup, examine_disk_health, examine_damage, examine_membership, examine_positions,
         examine_lag, examine_clients, examine_topics, examine_errors, examine_connections,
-        examine_risks, examine_balance, examine_tiering}) {
+        examine_risks, examine_clock_steps, examine_balance, examine_tiering}) {
     examine(exam);
   }
   std::erase_if(exam.findings,
@@ -295,7 +296,7 @@ void write_diagnosis(Json& json, const std::vector<Finding>& findings, const Fac
   write_backups(json, facts);
   json.key("unavailable").begin_array();
   for (const std::string& line : facts.unavailable) json.value(line);
-  json.end_array().field("complete", facts.is_complete).key("notes").begin_array();
+  json.end_array().field("complete", facts.is_conclusive()).key("notes").begin_array();
   for (const std::string& line : notes) json.value(line);
   json.end_array().end_object();
 }

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/mutant.hpp>
 #include <cairn/diagnosis/health.hpp>
 #include <cairn/diagnosis/partition_verdict.hpp>
 
@@ -96,6 +97,70 @@ void judge_storage(const StorageStatus& storage, std::vector<Problem>& problems)
     add(Kind::corrupt_replica, corrupt, "has corrupt records in {}");
     add(Kind::epoch_behind_log, ahead,
         "does not serve {}: the metadata is older than the log; see 'cairn log rescue'");
+  }
+}
+
+/// The rest of a sentence about the broker; empty if it can use its store.
+std::string why_store_is_unusable(const StoreStatus& status) {
+  const status::RemoteStore& store = status.store;
+  if (!store.other_owner.empty()) {
+    return fmt::format(
+        "uploads nothing and keeps all local segments: another copy of this cluster ({}) owns {}; "
+        "if that copy has stopped for good, or was moved here, run `cairn tiering claim`",
+        store.other_owner, store.url);
+  }
+  if (!store.error.empty())
+    return fmt::format("cannot use remote storage {}: {}", store.url, store.error);
+  if (status.awaits_owner)
+    return fmt::format("has not confirmed yet that this cluster owns {}", store.url);
+  if (status.unlisted.empty()) return {};
+  return fmt::format(
+      "cannot read or delete the remote records of {}: __remote_log_metadata does not list them; "
+      "run `cairn tiering rebuild`",
+      partition_names(status.unlisted));
+}
+
+void judge_stores(const StorageStatus& storage, std::vector<Problem>& problems) {
+  for (const auto& [id, store] : storage.stores) {
+    std::string why = why_store_is_unusable(store);
+    if (why.empty() || MUTANT("W2")) continue;
+    problems.push_back(
+        on_node(Kind::remote_storage, fmt::format("broker {}", id), std::move(why), id));
+  }
+}
+
+/// A delay of retention needs action only if a disk is full before it ends.
+void judge_retention(const StorageStatus& storage, std::vector<Problem>& problems) {
+  constexpr std::chrono::hours time_for_operator(24);
+  const auto add = [&](BrokerId id, std::chrono::milliseconds delay, const std::string& cause) {
+    const status::Directory* const directory = storage.full_within(id, delay);
+    if (directory == nullptr || MUTANT("W3")) return;
+    problems.push_back(
+        on_node(Kind::retention_delayed, fmt::format("broker {}", id),
+                fmt::format("will fill its {} in about {}, while {}", directory_name(*directory),
+                            human_duration(std::chrono::seconds(directory->seconds_left)), cause),
+                id));
+    problems.back().directory = *directory;
+  };
+  for (const auto& [id, step] : storage.ignored_steps) {
+    add(id, std::chrono::milliseconds(step.left_ms),
+        fmt::format("retention {}; correct the clock, or restart the node if the clock is right",
+                    describe_ignored_step(step)));
+  }
+  for (const auto& [id, store] : storage.stores) {
+    if (store.failing.empty()) continue;
+    add(id, time_for_operator,
+        fmt::format("remote storage fails for {}; `cairn doctor` has the cause",
+                    partition_names(store.failing)));
+  }
+}
+
+void judge_unexamined(const ClusterStatus& status, std::vector<Problem>& problems) {
+  if (MUTANT("W4")) return;
+  for (const auto& [id, what] : status.unexamined) {
+    problems.push_back(on_node(Kind::not_examined,
+                               id == no_broker ? "the cluster" : fmt::format("broker {}", id),
+                               "could not be checked for " + what, id));
   }
 }
 
@@ -268,6 +333,9 @@ std::vector<Problem> judge(const ClusterStatus& status) {
   std::vector<Problem> problems;
   judge_quorum(status.quorum, problems);
   judge_storage(status.storage, problems);
+  judge_stores(status.storage, problems);
+  judge_retention(status.storage, problems);
+  judge_unexamined(status, problems);
   judge_racks(status, problems);
   for (const auto& broker : status.cluster.fenced) {
     problems.push_back(

@@ -7,11 +7,40 @@
 #include "examination.hpp"
 
 namespace cairn::diagnosis {
+namespace {
+
+/// REQUIRES: the report has a store.
+StoreStatus store_status_of(const status::Report& report) {
+  StoreStatus found{.store = report.remote_stores.front()};
+  // Release 0.3 has tiered storage without an owner.
+  const bool has_owners = report.node() != nullptr && !report.node()->version.starts_with("0.3.");
+  found.awaits_owner = has_owners && found.store.claim < 0;
+  for (const status::TieredPartition& one : report.tiered_partitions) {
+    if (!one.error.empty()) found.failing.push_back(one.partition);
+    if (one.unlisted_from != no_offset) found.unlisted.push_back(one.partition);
+  }
+  put_user_topics_first(found.failing);
+  put_user_topics_first(found.unlisted);
+  return found;
+}
+
+}  // namespace
 
 const status::Directory* StorageStatus::find(BrokerId broker, log::DiskState state) const {
   const auto found = std::ranges::find_if(
       directories, [&](const auto& one) { return one.broker == broker && one.state == state; });
   return found == directories.end() ? nullptr : &*found;
+}
+
+const status::Directory* StorageStatus::full_within(BrokerId broker,
+                                                    std::chrono::milliseconds time) const {
+  const status::Directory* first = nullptr;
+  for (const status::Directory& one : directories) {
+    if (one.broker != broker || !one.holds_partitions || one.seconds_left < 0) continue;
+    if (one.seconds_left > time / std::chrono::seconds(1)) continue;
+    if (first == nullptr || one.seconds_left < first->seconds_left) first = &one;
+  }
+  return first;
 }
 
 const status::DamagedReplica* StorageStatus::damage(BrokerId broker,
@@ -30,6 +59,9 @@ StorageStatus merge_storage(const client::ClusterDescription& cluster,
     std::ranges::copy(report->directories, std::back_inserter(storage.directories));
     for (const status::DamagedReplica& replica : report->damaged_replicas)
       storage.damaged[id][replica.partition] = replica;
+    if (!report->remote_stores.empty()) storage.stores[id] = store_status_of(*report);
+    if (const auto& steps = report->ignored_steps; !steps.empty())
+      storage.ignored_steps[id] = std::ranges::max(steps, {}, &status::IgnoredStep::left_ms);
     for (const status::Directory& one : report->published_directories) {
       const auto own = reports.find(one.broker);
       if (own != reports.end() && !own->second->directories.empty()) continue;
@@ -59,6 +91,16 @@ std::string describe_space(const status::Directory& directory) {
   if (directory.is_filling())
     text += ", full in about " + human_duration(std::chrono::seconds(directory.seconds_left));
   return text;
+}
+
+std::string describe_ignored_step(const status::IgnoredStep& step) {
+  const auto text = [](std::int64_t ms) {
+    constexpr std::chrono::milliseconds century = std::chrono::years(100);
+    return human_duration(
+        std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, century.count())));
+  };
+  return fmt::format("ignores a forward step of its clock by {} for another {}", text(step.step_ms),
+                     text(step.left_ms));
 }
 
 bool responds_again(const status::Directory& directory) {

@@ -110,8 +110,10 @@ Task<Result<>> add_node_report(Inquiry& inquiry, BrokerId broker) {
     }
   }
   const status::Node* const node = facts.report.node();
-  if (node == nullptr)
-    co_return invalid("it is Apache Kafka or an earlier Cairn, and keeps no history");
+  if (node == nullptr) {
+    co_return fail(ErrorCode::unsupported_version,
+                   "it is Apache Kafka or an earlier Cairn, and keeps no history");
+  }
   facts.clock_ahead_ms = node->now - std::clamp(node->now, sent, std::max(sent, received));
   co_return Result<>{};
 }

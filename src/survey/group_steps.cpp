@@ -24,6 +24,13 @@ std::string type_of(std::string listed) {
   return listed == "consumer" || listed == "share" || listed == "streams" ? listed : "classic";
 }
 
+/// Returns whether the response has the group's data. The group may have been deleted meanwhile.
+bool check_group(Inquiry& inquiry, const std::string& id, ErrorCode code) {
+  if (code != ErrorCode::none && code != ErrorCode::group_id_not_found)
+    inquiry.group_errors.emplace(id, code);
+  return code == ErrorCode::none;
+}
+
 Task<Result<>> add_members(Inquiry& inquiry, BrokerId coordinator, Groups& groups) {
   std::map<std::string, std::vector<std::string>> by_type;
   for (const auto& [id, group] : groups) {
@@ -38,7 +45,7 @@ Task<Result<>> add_members(Inquiry& inquiry, BrokerId coordinator, Groups& group
                                                  std::move(some), inquiry.cluster.api_deadline()));
       for (client::GroupDescription& one : described) {
         const auto group = groups.find(one.id);
-        if (group != groups.end() && one.error == ErrorCode::none)
+        if (group != groups.end() && check_group(inquiry, one.id, one.error))
           group->second.description = std::move(one);
       }
     }
@@ -67,7 +74,7 @@ Task<Result<>> add_commits(Inquiry& inquiry, BrokerId coordinator, std::span<con
          co_await peer->call_by(std::move(request), with_groups_and_names, deadline));
   for (const auto& fetched : response.groups) {
     const auto group = groups.find(fetched.group_id);
-    if (group == groups.end()) continue;
+    if (group == groups.end() || !check_group(inquiry, group->first, fetched.error_code)) continue;
     for (const auto& topic : fetched.topics) {
       for (const auto& one : topic.partitions) {
         if (one.error_code != ErrorCode::none || one.committed_offset < 0) continue;
@@ -88,7 +95,7 @@ Task<Result<>> add_share_offsets(Inquiry& inquiry, BrokerId coordinator,
   CO_TRY(const auto response, co_await inquiry.submit(coordinator, std::move(request)));
   for (const auto& fetched : response.groups) {
     const auto group = groups.find(fetched.group_id);
-    if (group == groups.end()) continue;
+    if (group == groups.end() || !check_group(inquiry, group->first, fetched.error_code)) continue;
     for (const auto& topic : fetched.topics) {
       for (const auto& one : topic.partitions) {
         if (one.error_code != ErrorCode::none || one.start_offset < 0) continue;

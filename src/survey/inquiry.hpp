@@ -24,7 +24,9 @@ struct Inquiry {
   std::int32_t cluster_operations = -1;
   std::vector<std::int32_t> topic_operations = {};
   std::set<TopicPartition> undecided = {};  // the last stable offset is below the high watermark
+  std::set<std::string> unreadable_transactions = {};   // such topics that the user may not read
   std::vector<client::TopicMetadata> undescribed = {};  // topics with an error and no partitions
+  std::map<std::string, ErrorCode> group_errors = {};   // their members or offsets are unknown
   std::map<BrokerId, protocol::DescribeLogDirsResponse> log_dirs = {};
   balance::Entries balancer = {};             // from the first broker that reports any
   std::optional<Duration> longest_wait = {};  // of submit(), if it is below the API timeout
@@ -33,6 +35,8 @@ struct Inquiry {
   bool may(AclOperation operation, const client::TopicMetadata& topic) const {
     return allows(topic_operations[index_of(topic)], operation);
   }
+  /// False for a super user, and without an authorizer.
+  bool is_restricted() const { return !may(AclOperation::cluster_action); }
   std::size_t index_of(const client::TopicMetadata& topic) const {
     return static_cast<std::size_t>(&topic - facts.status.topics.data());
   }
@@ -70,6 +74,16 @@ std::vector<std::span<const T>> in_pieces(const std::vector<T>& all, std::size_t
 
 // surveyor.cpp
 runtime::Task<> add_cluster_operations(Inquiry& inquiry);
+
+// gaps.cpp
+/// Each adds to Facts::unavailable what the survey has not found out.
+void note_permissions(Inquiry& inquiry);
+void note_silent_brokers(Inquiry& inquiry);
+void note_unknown_store_owners(Inquiry& inquiry);
+void note_unknown_topics(Inquiry& inquiry, const diagnosis::Question& question);
+void note_unknown_groups(Inquiry& inquiry, const diagnosis::Question& question);
+/// Fails if Inquiry::log_dirs has topics that the user may not describe.
+runtime::Task<Result<>> check_hidden_topics(Inquiry& inquiry);
 
 // topic_steps.cpp
 /// All topics if `names` is nothing.

@@ -96,7 +96,11 @@ Task<Result<>> add_quorum_and_moves(diagnosis::ClusterStatus& status, Admin& adm
 Task<> survey_controller(Inquiry& inquiry, Admin& admin) {
   Facts& facts = inquiry.facts;
   auto features = co_await admin.describe_features();
-  if (features) facts.features = *std::move(features);
+  if (features) {
+    facts.features = *std::move(features);
+  } else {
+    inquiry.note_unavailable("the features", features.error());
+  }
   if (!facts.knows_quorum) co_return;
   co_await attempt(inquiry, "the reassignments", add_quorum_and_moves(facts.status, admin));
   // The response also names topics that the user may not describe.
@@ -119,24 +123,45 @@ Task<Result<>> add_candidates(Inquiry& inquiry, BrokerId broker) {
   co_return Result<>();
 }
 
-/// A broker that does not respond, or is Apache Kafka, contributes nothing.
+/// For a status. A broker that lacks the feature, such as Apache Kafka, has nothing to report.
+Task<> check(Inquiry& inquiry, BrokerId broker, const char* what, Task<Result<>> step) {
+  const Result<> done = co_await std::move(step);
+  if (done || done.error().code == ErrorCode::unsupported_version) co_return;
+  inquiry.facts.status.unexamined.emplace(broker,
+                                          fmt::format("{}: {}", what, done.error().message()));
+}
+
 Task<> add_selected(Inquiry& inquiry, runtime::Network& network, Selection selection) {
   diagnosis::ClusterStatus& status = inquiry.facts.status;
   std::map<BrokerId, const status::Report*> reports;
+  constexpr const char* in_report = "disk, storage and security problems";
+  constexpr const char* in_hidden_topics = "problems of all topics";
+  const bool may_read_reports = inquiry.may(AclOperation::describe_configs);
+  if (selection.reports && !may_read_reports) {
+    status.unexamined.emplace(
+        no_broker,
+        fmt::format("{}: the user lacks the DescribeConfigs permission on the cluster", in_report));
+  }
   std::vector<Task<>> steps;
   for (const client::BrokerNode& broker : status.cluster.brokers) {
     reports[broker.id] = &inquiry.facts.brokers[broker.id].report;
-    if (selection.reports && inquiry.may(AclOperation::describe_configs))
-      steps.push_back(attempt(inquiry, "a report", add_node_report(inquiry, broker.id)));
+    if (selection.reports && may_read_reports)
+      steps.push_back(check(inquiry, broker.id, in_report, add_node_report(inquiry, broker.id)));
+    if (selection.hidden_topics && inquiry.is_restricted()) {
+      steps.push_back(
+          check(inquiry, broker.id, in_hidden_topics, add_directories(inquiry, broker.id)));
+    }
     if (selection.certificates) steps.push_back(add_certificate(inquiry, network, broker));
   }
   co_await runtime::do_all(inquiry.cluster.shard().context(), std::move(steps));
+  co_await check(inquiry, no_broker, in_hidden_topics, check_hidden_topics(inquiry));
   if (selection.reports) status.storage = diagnosis::merge_storage(status.cluster, reports);
   const auto responding =
       std::ranges::find_if(reports, [](const auto& one) { return one.second->node() != nullptr; });
   if (responding != reports.end()) {
     co_await attempt(inquiry, "a report", add_candidates(inquiry, responding->first));
-    co_await attempt(inquiry, "the balancer", add_balancer_status(inquiry, responding->first));
+    co_await check(inquiry, responding->first, "the spread over racks",
+                   add_balancer_status(inquiry, responding->first));
     status.awaits_share = balance::State::decode(inquiry.balancer).awaits_share();
   }
   std::ranges::sort(status.ending, {}, &diagnosis::ExpiringCertificate::broker);
@@ -154,7 +179,7 @@ Task<Result<>> add_transactions(Inquiry& inquiry, Admin& admin) {
     if (!one.owner && !inquiry.may(AclOperation::alter)) one.fate = OpenTransaction::Fate::unknown;
   }
   inquiry.facts.status.open = std::move(open.all);
-  co_return Result<>{};
+  co_return open.completeness;
 }
 
 std::vector<std::string> first_examined(Inquiry& inquiry, std::vector<std::string> names,
@@ -197,41 +222,6 @@ Task<> survey_details(Inquiry& inquiry, const diagnosis::Question& question) {
   co_await runtime::do_all(inquiry.cluster.shard().context(), std::move(steps));
 }
 
-void note_permissions(Inquiry& inquiry) {
-  Facts& facts = inquiry.facts;
-  facts.knows_quorum = inquiry.may(AclOperation::describe);
-  facts.knows_reports = inquiry.may(AclOperation::describe_configs);
-  if (!facts.knows_quorum)
-    facts.unavailable.emplace_back(
-        "the quorum, disks and reassignments: they need the Describe permission on the cluster");
-  if (!facts.knows_reports)
-    facts.unavailable.emplace_back(
-        "the brokers' histories: they need the DescribeConfigs permission on the cluster");
-}
-
-void note_silent_brokers(Inquiry& inquiry) {
-  Facts& facts = inquiry.facts;
-  facts.timeout = inquiry.cluster.options().api_timeout;
-  for (const auto& [id, why] : facts.status.silent) {
-    facts.is_complete = false;
-    facts.unavailable.push_back(
-        fmt::format("the groups, offsets and history of broker {}: {}", id,
-                    facts.timed_out.contains(id)
-                        ? "no response within the timeout of " + human_duration(facts.timeout)
-                        : why));
-  }
-}
-
-void note_unknown_ages(Facts& facts) {
-  const auto unknown = std::ranges::count_if(
-      facts.groups, [&facts](const auto& group) { return !facts.lag_of(group).seconds; });
-  if (unknown == 0) return;
-  facts.unavailable.push_back(fmt::format(
-      "the age of the lag of {}: it needs the Read permission on their topics, a leader, "
-      "and record timestamps, and each survey reads only a limited number of records",
-      counted(unknown, "group")));
-}
-
 }  // namespace
 
 client::ClientOptions with_short_timeouts(client::ClientOptions options) {
@@ -243,11 +233,6 @@ Task<> add_cluster_operations(Inquiry& inquiry) {
   protocol::DescribeClusterRequest request{.include_cluster_authorized_operations = true};
   const auto response = co_await cluster.call_any(std::move(request), cluster.api_deadline());
   if (response) inquiry.cluster_operations = response->cluster_authorized_operations;
-}
-
-void Inquiry::note_unavailable(std::string_view what, const Error& error) {
-  facts.is_complete &= !is_retriable(error.code) && error.code != ErrorCode::broker_not_available;
-  facts.unavailable.push_back(fmt::format("{}: {}", what, error.message()));
 }
 
 Task<Result<Reassignments>> query_reassignments(Admin& admin) {
@@ -295,7 +280,11 @@ Task<Result<Facts>> Surveyor::survey(diagnosis::Question question) {
   facts.events = merge_events(facts.brokers);
   co_await record_times_->fill_in(inquiry);
   co_await add_arrivals(inquiry, std::min(least_age_of_arrivals, question.stalled_after));
-  note_unknown_ages(facts);
+  note_unknown_store_owners(inquiry);
+  note_unknown_topics(inquiry, question);
+  note_unknown_groups(inquiry, question);
+  if (question.subject.kind == diagnosis::Subject::Kind::cluster && inquiry.is_restricted())
+    co_await attempt(inquiry, "some topics", check_hidden_topics(inquiry));
   co_await attempt(inquiry, "the open transactions", add_transactions(inquiry, admin_));
   co_await survey_details(inquiry, question);
   std::ranges::sort(facts.unavailable);

@@ -283,8 +283,12 @@ Task<Result<>> add_offsets(Inquiry& inquiry, BrokerId leader) {
   CO_TRY(
       co_await list_led_offsets(inquiry, leader, written, earliest, read_uncommitted, take_start));
   const auto take_stable = [&inquiry](LedPartition one, LogFacts& log, Offset stable) {
-    if (stable < log.end && inquiry.may(AclOperation::read, *one.topic))
+    if (stable >= log.end) return;
+    if (inquiry.may(AclOperation::read, *one.topic)) {
       inquiry.undecided.insert({one.topic->name, one.index});
+    } else {
+      inquiry.unreadable_transactions.insert(one.topic->name);
+    }
   };
   co_return co_await list_led_offsets(inquiry, leader, written, latest, read_committed,
                                       take_stable);

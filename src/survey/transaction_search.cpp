@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include <cairn/base/required.hpp>
 #include <cairn/survey/transaction_search.hpp>
 #include <cairn/transaction/hanging.hpp>
@@ -28,11 +30,21 @@ namespace {
 /// Coordinators check for timeouts every ten seconds, and writing the markers takes time.
 constexpr std::chrono::milliseconds grace = std::chrono::seconds(30);
 
-Task<Result<std::vector<OpenTransaction>>> open_in(Admin& admin, client::Partitions partitions) {
+/// A partition whose producers cannot be described is omitted, and its error left in
+/// `completeness`.
+Task<Result<std::vector<OpenTransaction>>> open_in(Admin& admin, client::Partitions partitions,
+                                                   Result<>& completeness) {
   CO_TRY(const auto described, co_await admin.describe_producers(std::move(partitions)));
   std::vector<OpenTransaction> out;
   for (const auto& [partition, producers] : described) {
-    if (!producers) continue;
+    if (!producers) {
+      const ErrorCode code = producers.error().code;
+      if (code == ErrorCode::unknown_topic_or_partition) continue;
+      completeness = fail(
+          code, "the producers of a partition cannot be described",
+          fmt::format("the producers of {} cannot be described: {}", partition, to_string(code)));
+      continue;
+    }
     for (const auto& producer : *producers) {
       if (producer.open_since != no_offset) out.push_back({partition, producer, {}, {}});
     }
@@ -96,13 +108,14 @@ Task<Result<>> find_owners(Admin& admin, OpenTransactions& open) {
 }
 
 /// Drops transactions that ended during the search, which a coordinator would no longer report.
-Task<Result<>> forget_ended(Admin& admin, std::vector<OpenTransaction>& open) {
+Task<Result<>> forget_ended(Admin& admin, std::vector<OpenTransaction>& open,
+                            Result<>& completeness) {
   client::Partitions doubtful;
   for (const auto& each : open) {
     if (each.fate != Fate::awaited) doubtful.push_back(each.partition);
   }
   if (doubtful.empty()) co_return Result<>{};
-  CO_TRY(const auto still, co_await open_in(admin, std::move(doubtful)));
+  CO_TRY(const auto still, co_await open_in(admin, std::move(doubtful), completeness));
   std::erase_if(open, [&](const OpenTransaction& each) {
     return each.fate != Fate::awaited &&
            std::ranges::none_of(still, [&](const OpenTransaction& other) {
@@ -121,10 +134,14 @@ Task<Result<OpenTransactions>> find_open_transactions(Admin& admin, PartitionsBy
   if (undecided.empty()) co_return out;
   client::Partitions partitions;
   for (const auto& [partition, offset] : undecided) partitions.push_back(partition);
-  CO_TRY(out.all, co_await open_in(admin, std::move(partitions)));
+  CO_TRY(out.all, co_await open_in(admin, std::move(partitions), out.completeness));
   if (out.all.empty()) co_return out;
   CO_TRY(co_await find_owners(admin, out));
-  CO_TRY(co_await forget_ended(admin, out.all));
+  CO_TRY(co_await forget_ended(admin, out.all, out.completeness));
+  if (std::ranges::count(out.all, Fate::unknown, &OpenTransaction::fate) > 0) {
+    out.completeness =
+        fail(ErrorCode::coordinator_not_available, "a transaction coordinator did not respond");
+  }
   co_return out;
 }
 

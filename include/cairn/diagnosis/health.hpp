@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,9 @@ struct ClusterStatus {
   std::map<TopicPartition, std::vector<status::Candidate>> candidates;  // of offline partitions
   /// The balancer has rebuilt the replicas of a broker elsewhere, and has not given it its share.
   bool awaits_share = false;
+  /// The checks that failed or were not authorized, each with its broker or no_broker, and with
+  /// what is unknown and why.
+  std::set<std::pair<BrokerId, std::string>> unexamined;
 
   bool is_as_last_known() const;
 };
@@ -71,12 +75,15 @@ struct Problem {
     lagging_voter,
     voteless_controller,
     fenced_broker,
-    silent_broker,  // failed a probe while the quorum has no leader
-    security,       // a certificate or setting of a broker was rejected or has expired
-    rack_spread,    // a repair has left partitions that do not survive the failure of a rack
-    unknown_topic,  // its metadata is unavailable
-    offline,        // no leader: cannot be written or read
-    under_min_isr,  // acks=all is rejected
+    silent_broker,      // failed a probe while the quorum has no leader
+    security,           // a certificate or setting of a broker was rejected or has expired
+    remote_storage,     // the broker cannot upload to its store, or delete from it
+    retention_delayed,  // for so long that a disk will fill
+    not_examined,       // a check failed, so other problems may be missing
+    rack_spread,        // a repair has left partitions that do not survive the failure of a rack
+    unknown_topic,      // its metadata is unavailable
+    offline,            // no leader: cannot be written or read
+    under_min_isr,      // acks=all is rejected
     under_replicated,
     stuck,  // read_committed consumers wait for a transaction that does not end
   };
@@ -88,7 +95,7 @@ struct Problem {
   client::PartitionMetadata metadata;  // for the three kinds that concern replicas
   std::vector<BrokerId> missing;
   std::optional<OpenTransaction> open;         // of the last kind
-  std::optional<status::Directory> directory;  // of unhealthy_disk
+  std::optional<status::Directory> directory;  // of unhealthy_disk and retention_delayed
   std::vector<TopicPartition> replicas;  // of epoch_behind_log, corrupt_replica and rack_spread
 };
 

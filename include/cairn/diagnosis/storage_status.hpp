@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The disks and the damaged replicas of a cluster, merged from its brokers' status reports.
-// Invariant: a broker's own report takes precedence over what the metadata says about it. Values.
+// The disks, damaged replicas and remote stores of a cluster, merged from its brokers' status
+// reports. Invariant: a broker's own report takes precedence over what the metadata says about it.
+// Values.
 #pragma once
 
 #include <map>
@@ -12,13 +13,24 @@
 
 namespace cairn::diagnosis {
 
+/// What a broker with tiered storage reports about its store.
+struct StoreStatus {
+  status::RemoteStore store = {};
+  bool awaits_owner = false;  // it has not found out yet which copy of the cluster owns the store
+  std::vector<TopicPartition> failing = {}, unlisted = {};
+};
+
 struct StorageStatus {
   /// By broker. Of a broker that has not responded, only the unhealthy ones, without their paths.
   std::vector<status::Directory> directories;
   std::map<BrokerId, std::map<TopicPartition, status::DamagedReplica>> damaged;
+  std::map<BrokerId, StoreStatus> stores;
+  std::map<BrokerId, status::IgnoredStep> ignored_steps;  // the one that is ignored longest
 
   /// The broker's first directory in that state; null if there is none.
   const status::Directory* find(BrokerId broker, log::DiskState state) const;
+  /// The broker's log directory that is full first, if that is expected within `time`; else null.
+  const status::Directory* full_within(BrokerId broker, std::chrono::milliseconds time) const;
   /// Null if the replica is intact.
   const status::DamagedReplica* damage(BrokerId broker, const TopicPartition& partition) const;
 };
@@ -30,6 +42,8 @@ StorageStatus merge_storage(const client::ClusterDescription& cluster,
 std::string directory_name(const status::Directory& directory);
 /// "1.5 GiB of 20.0 GiB free", and ", full in about 8 min" if it is filling. Empty if unknown.
 std::string describe_space(const status::Directory& directory);
+/// "ignores a forward step of its clock by 2 h for another 90 min".
+std::string describe_ignored_step(const status::IgnoredStep& step);
 /// The measurement that shows why it is unhealthy. May be empty.
 std::string describe_fault(const status::Directory& directory);
 

@@ -22,6 +22,7 @@ using Reassignments = std::map<TopicPartition, client::Reassignment>;
 struct Selection {
   bool reports = false;  // disks, damaged replicas and security problems
   bool certificates = false;
+  bool hidden_topics = false;  // whether the user may describe all topics
 };
 
 struct StatusSurvey {
@@ -44,6 +45,7 @@ class Surveyor {
   runtime::Task<Result<diagnosis::Facts>> survey(diagnosis::Question question);
   /// The brokers, topics, quorum and reassignments; it fails if one of them is unavailable. A
   /// quorum that does not respond is part of the status, and then nothing selected is collected.
+  /// A selected fact that is unavailable is listed in ClusterStatus::unexamined.
   runtime::Task<Result<StatusSurvey>> survey_status(Selection selection);
   /// The brokers, topics, quorum and reassignments, and Facts::balance. It fails if the quorum has
   /// no leader, or the user may not describe the cluster.

@@ -14,6 +14,8 @@ struct OpenTransactions {
   std::vector<OpenTransaction> all;  // by partition and offset
   client::Untold untold;
   bool is_judged = true;  // false: a coordinator did not respond
+  /// Fails if an open transaction is missing from `all`, or has an unknown fate.
+  Result<> completeness;
 };
 
 using PartitionsByLeader = std::map<BrokerId, client::Partitions>;

@@ -41,16 +41,21 @@ void add_disabled_features(const std::vector<client::Feature>& features, Cluster
   }
 }
 
-/// Adds nothing if the brokers do not report them.
+/// Adds nothing if the brokers are too old to report them.
 Task<> add_open_transactions(client::Admin& admin, ClusterStatus& status) {
   if (status.is_as_last_known()) co_return;
   auto found = co_await find_open_transactions(admin, by_leader(status.topics));
+  if (code_of(found) == ErrorCode::unsupported_version) co_return;
+  const Result<> complete = found ? found->completeness : std::unexpected(found.error());
   if (found) status.open = std::move(found->all);
+  if (complete) co_return;
+  status.unexamined.emplace(no_broker,
+                            fmt::format("hanging transactions: {}", complete.error().message()));
 }
 
 /// Collects the cluster status. Checks open transactions only if there is no other problem.
 Task<Result<ClusterStatus>> look(survey::Surveyor& surveyor) {
-  const survey::Selection selection{.reports = true, .certificates = true};
+  const survey::Selection selection{.reports = true, .certificates = true, .hidden_topics = true};
   CO_TRY(auto seen, co_await surveyor.survey_status(selection));
   if (code_of(seen.status.quorum) == ErrorCode::cluster_authorization_failed) {
     co_return fail(ErrorCode::cluster_authorization_failed,

@@ -52,6 +52,12 @@ const char* name_of(Problem::Kind kind) {
       return "silent_broker";
     case Kind::security:
       return "security";
+    case Kind::remote_storage:
+      return "remote_storage";
+    case Kind::retention_delayed:
+      return "retention_delayed";
+    case Kind::not_examined:
+      return "not_examined";
     case Kind::rack_spread:
       return "rack_spread";
     case Kind::unknown_topic:
@@ -113,7 +119,7 @@ bool is_about_node(const Problem& problem) { return problem.kind < Kind::unknown
 
 std::string line_of(const Problem& problem) {
   return fmt::format("  {}{}{}\n", printable(problem.subject), problem.subject.empty() ? "" : " ",
-                     problem.what);
+                     printable(problem.what));
 }
 
 /// Counts the problems by kind, and the partitions whose ISR lacks each broker.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn why and cairn doctor: exit code 1 if there is a finding above info, or if a failure kept
-// the command from examining everything.
+// cairn why and cairn doctor: exit code 1 if there is a finding above info, or if a failure or a
+// missing permission kept the command from examining everything.
 #include <fmt/format.h>
 
 #include <cairn/diagnosis/tier_sizes.hpp>
@@ -71,7 +71,7 @@ std::string all_clear(const Facts& facts, const Subject& subject) {
       subject.kind == Subject::Kind::cluster
           ? "cluster " + printable(facts.status.cluster.cluster_id)
           : fmt::format("{} {}", to_string(subject.kind), printable(subject.name));
-  if (!facts.is_complete) return fmt::format("{} could not be examined completely", name);
+  if (!facts.is_conclusive()) return fmt::format("{} could not be examined completely", name);
   const char* const scope = facts.unavailable.empty() ? "" : ", as far as it was examined";
   if (subject.kind != Subject::Kind::cluster)
     return fmt::format("no findings for {}{}", name, scope);
@@ -156,7 +156,7 @@ Task<int> run(Session& session, Globals globals, Arguments arguments) {
   }
   const bool needs_action =
       !findings.empty() && severity_of(findings.front().code) != diagnosis::Severity::info;
-  co_return needs_action || !facts->is_complete ? 1 : 0;
+  co_return needs_action || !facts->is_conclusive() ? 1 : 0;
 }
 
 void add_options(CLI::App& command, Program& program, const std::shared_ptr<Arguments>& arguments) {

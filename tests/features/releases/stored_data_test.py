@@ -147,13 +147,16 @@ def test_the_stored_directory_opens_whole(node, cli, monkeypatch, commit, stop):
     if commit in SECURED:
         check_transactions(cli, expected["open_producer"])
         check_security(node)
+    health = {"cluster health": expected["outputs"].pop("cluster health")} if commit in TIERED else {}
     assert_contained(expected["outputs"], portable(node, outputs_of(cli, expected["outputs"])))
     if commit in JOURNALED:
         check_groups(node, expected["groups"])
     if commit in BACKED_UP:
         check_protection(cli)
+        wait_until(lambda: "cairn tiering claim" in cli("cluster", "health", code=1), "the report that the node is a copy")
         check_owner(node, cli, *marks)
     if commit in TIERED:
+        assert_contained(health, portable(node, eventually(lambda: outputs_of(cli, health))))  # once the node owns the store
         check_uploads(node, cli, released_objects, expected["tiered"])
     assert_continues(node, cli, RECORDS)
     assert stray_files(node) == stray

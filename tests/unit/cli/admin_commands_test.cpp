@@ -62,7 +62,9 @@ TEST(Cluster, unregisters_a_broker_only_if_it_does_not_serve) { at_desk(1, gone_
 /// A partition that is being given a second replica.
 std::optional<Reply> growing_partition(const Asked& asked) {
   if (asked.key == ApiKey::describe_configs) {
-    return answer(protocol::DescribeConfigsResponse{}, asked.version);
+    protocol::DescribeConfigsResponse response;
+    response.results.emplace_back();  // without keys, as Kafka responds to a request for a report
+    return answer(response, asked.version);
   }
   if (asked.key == ApiKey::list_partition_reassignments) {
     protocol::ListPartitionReassignmentsResponse response;

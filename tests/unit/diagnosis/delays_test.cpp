@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the health check and the diagnosis say while a broker delays work, or could not be checked.
+#include "scene.hpp"
+
+namespace cairn::diagnosis::delays_test {
+
+using ::testing::ElementsAre;
+using ::testing::Not;
+
+class Delays : public Scene {
+ protected:
+  std::vector<std::string> problems() {
+    std::map<BrokerId, const status::Report*> reports;
+    for (const auto& [id, one] : facts.brokers) reports[id] = &one.report;
+    facts.status.storage = merge_storage(facts.status.cluster, reports);
+    std::vector<std::string> sentences;
+    for (const Problem& one : judge(facts.status))
+      sentences.push_back(one.subject + " " + one.what);
+    return sentences;
+  }
+  std::vector<std::string> notes(std::string_view kind, std::string name) const {
+    return notes_on(facts, {Subject::parse(kind, std::move(name)).value()});
+  }
+  void fill_disk_in(std::chrono::seconds time) {
+    report(2).directories = {
+        {.broker = BrokerId(2), .path = "/data", .seconds_left = time.count()}};
+  }
+  void ignore_step_for_two_hours() {
+    report(2).ignored_steps = {{.step_ms = 86'400'000, .left_ms = 7'200'000}};
+  }
+  status::RemoteStore& add_store() {
+    return report(2).remote_stores.emplace_back(status::RemoteStore{.url = "s3://b", .claim = 0});
+  }
+};
+
+TEST_F(Delays, a_store_that_cannot_be_used_is_a_problem_W2) {
+  status::RemoteStore& store = add_store();
+  EXPECT_THAT(problems(), IsEmpty());
+  store.other_owner = "broker 1 at h:9092";
+  EXPECT_THAT(problems(), ElementsAre(HasSubstr("cairn tiering claim")));
+  store.other_owner.clear();
+  store.error = "access denied";
+  EXPECT_THAT(problems(), ElementsAre("broker 2 cannot use remote storage s3://b: access denied"));
+  store.error.clear();
+  report(2).tiered_partitions = {{.partition = orders(1), .unlisted_from = Offset(0)}};
+  EXPECT_THAT(problems(), ElementsAre(HasSubstr("cairn tiering rebuild")));
+}
+
+TEST_F(Delays, an_unknown_owner_is_a_problem_in_releases_that_have_owners_W2) {
+  add_store().claim = -1;
+  report(2).nodes.front().version = "0.4.0";
+  EXPECT_THAT(problems(), ElementsAre(HasSubstr("has not confirmed yet")));
+  report(2).nodes.front().version = "0.3.0";
+  EXPECT_THAT(problems(), IsEmpty());
+}
+
+TEST_F(Delays, an_ignored_step_is_a_problem_if_a_disk_is_full_before_it_counts_W3) {
+  ignore_step_for_two_hours();
+  EXPECT_THAT(problems(), IsEmpty());
+  fill_disk_in(3h);
+  EXPECT_THAT(problems(), IsEmpty());
+  fill_disk_in(90min);
+  EXPECT_THAT(problems(), ElementsAre(HasSubstr("broker 2 will fill its log directory /data")));
+}
+
+TEST_F(Delays, failing_uploads_of_a_partition_are_a_problem_if_a_disk_fills_W3) {
+  add_store();
+  report(2).tiered_partitions = {{.partition = orders(1), .error = "an object is missing"}};
+  fill_disk_in(48h);
+  EXPECT_THAT(problems(), IsEmpty());
+  fill_disk_in(5h);
+  EXPECT_THAT(problems(), ElementsAre(HasSubstr("remote storage fails for orders-1")));
+}
+
+TEST_F(Delays, a_check_that_failed_is_a_problem_W4) {
+  facts.status.unexamined.emplace(BrokerId(3), "disks: timeout");
+  EXPECT_THAT(problems(), ElementsAre("broker 3 could not be checked for disks: timeout"));
+}
+
+TEST_F(Delays, an_ignored_step_explains_the_topics_of_its_broker) {
+  report(2).cleanups = {{.partition = orders(1),
+                         .deletes = true,
+                         .retention_ms = 1'000,
+                         .size = 100,
+                         .segments = 3,
+                         .oldest_largest_timestamp = ago(1h)}};
+  EXPECT_THAT(notes("topic", "orders"), Contains(HasSubstr("at its next check")));
+  ignore_step_for_two_hours();
+  first("topic", "orders", Code::retention_clock_step, "restart the node");
+  EXPECT_THAT(notes("topic", "orders"), Contains(HasSubstr("is delayed: broker 2")));
+  EXPECT_THAT(notes("topic", "orders"), Not(Contains(HasSubstr("at its next check"))));
+  EXPECT_THAT(findings("broker", "1"), IsEmpty());
+}
+
+TEST_F(Delays, tombstones_that_wait_for_a_replica_have_a_note) {
+  partition(0).isr = ids({1, 2});
+  EXPECT_THAT(notes("cluster", ""), IsEmpty());
+  facts.topic_settings["orders"]["cleanup.policy"] = "compact";
+  EXPECT_THAT(notes("cluster", ""),
+              ElementsAre(HasSubstr("tombstones of orders-0 while the ISR lacks broker 3")));
+}
+
+TEST_F(Delays, a_broker_that_was_lost_waits_for_its_share) {
+  BalanceFacts& balance = facts.balance.emplace();
+  balance.status.mode = balance::Mode::on;
+  balance.status.settings.repair_delay = 15min;
+  balance.status.state.members = {{BrokerId(1), 1}, {BrokerId(2), 0}};
+  balance.cluster.brokers = {{.id = BrokerId(1)}, {.id = BrokerId(2)}};
+  balance::Topic& topic = balance.cluster.topics.emplace_back();
+  for (int index = 0; index < 12; ++index)
+    topic.partitions.push_back({PartitionIndex(index), {{.broker = BrokerId(1)}}});
+  const Finding finding = first("broker", "2", Code::balancer_waiting, "repair.delay.ms");
+  EXPECT_EQ(finding.later.at(0).command, "cairn cluster balance --run");
+}
+
+TEST_F(Delays, the_clients_of_brokers_do_not_count_for_their_address) {
+  report(1).connections = {{.client_id = "app", .host = "10.0.0.5", .listener = "A"},
+                           {.client_id = "broker-2-markers", .host = "10.0.0.5", .listener = "B"}};
+  EXPECT_THAT(notes("client", "10.0.0.5"), Contains("it has 1 connection to the listener A"));
+  EXPECT_THAT(notes("client", "broker-2-markers"),
+              Contains("it has 1 connection to the listener B"));
+}
+
+}  // namespace cairn::diagnosis::delays_test
