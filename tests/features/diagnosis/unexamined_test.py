@@ -53,6 +53,7 @@ def test_health_fails_for_a_listed_broker_that_it_cannot_reach(cluster, node):
     other.settings["advertised.listeners"] = f"PLAINTEXT://127.0.0.1:{other.controller_port}"
     other.start()
     cli = Cli(node.bootstrap)
+    wait_until(lambda: "brokers 2" in cli.attempt("cluster", "health").stdout, "the second broker")
     assert "broker 2 could not be checked" in wait_until(lambda: unexamined(cli), "the failed check")[0]
 
 
