@@ -92,11 +92,14 @@ void Inquiry::note_unavailable(std::string_view what, const Error& error) {
   facts.unavailable.push_back(fmt::format("{}: {}", what, error.message()));
 }
 
-void note_permissions(Inquiry& inquiry) {
+/// An application's user may examine its own topic or group without permissions on the cluster.
+void note_permissions(Inquiry& inquiry, const diagnosis::Question& question) {
   Facts& facts = inquiry.facts;
   facts.knows_quorum = inquiry.may(AclOperation::describe);
   facts.knows_reports = inquiry.may(AclOperation::describe_configs);
-  facts.lacks_permission |= !facts.knows_quorum || !facts.knows_reports;
+  const bool is_own =
+      !question.subject.topic().empty() || question.subject.kind == Subject::Kind::group;
+  facts.lacks_permission |= !is_own && (!facts.knows_quorum || !facts.knows_reports);
   if (!facts.knows_quorum)
     facts.unavailable.emplace_back(
         "the quorum, disks and reassignments: they need the Describe permission on the cluster");

@@ -77,7 +77,7 @@ runtime::Task<> add_cluster_operations(Inquiry& inquiry);
 
 // gaps.cpp
 /// Each adds to Facts::unavailable what the survey has not found out.
-void note_permissions(Inquiry& inquiry);
+void note_permissions(Inquiry& inquiry, const diagnosis::Question& question);
 void note_silent_brokers(Inquiry& inquiry);
 void note_unknown_store_owners(Inquiry& inquiry);
 void note_unknown_topics(Inquiry& inquiry, const diagnosis::Question& question);

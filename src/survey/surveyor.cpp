@@ -264,7 +264,7 @@ Task<> Surveyor::stop() {
 Task<Result<Facts>> Surveyor::survey(diagnosis::Question question) {
   Inquiry inquiry{admin_.cluster()};
   CO_TRY(co_await add_cluster(inquiry, admin_));
-  note_permissions(inquiry);
+  note_permissions(inquiry, question);
   Facts& facts = inquiry.facts;
   runtime::Shard& shard = inquiry.cluster.shard();
   std::vector<Task<>> steps;

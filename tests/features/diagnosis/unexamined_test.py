@@ -79,6 +79,10 @@ def test_a_diagnosis_is_incomplete_without_a_permission_that_its_question_needs(
     cli("group", "reset", "g", "--topic", "read", "--to", 1)
     done = limited.attempt("doctor")
     assert done.returncode == 1 and "no findings" not in done.stdout and "permission on the cluster" in done.stdout, done
+    cli("topic", "create", "own")
+    allow(cli, "All", "--topic", "own")
+    wait_until(lambda: limited.attempt("why", "topic", "own").returncode == 0, "a diagnosis of the user's own topic")
+    assert "as far as it was examined" in limited("why", "topic", "own")
     for operation in ("Describe", "DescribeConfigs"):
         allow(cli, operation, "--cluster")
     allow(cli, "Describe", "--topic", "read")
