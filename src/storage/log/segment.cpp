@@ -5,6 +5,7 @@
 #include <cairn/base/log.hpp>
 
 #include "segment_walk.hpp"
+#include "time_index_check.hpp"
 
 namespace cairn::storage {
 
@@ -74,6 +75,7 @@ runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> Segment::read_indexes(
   if (fresh->times.entries() == 0) {
     co_return fail(ErrorCode::corrupt_message, "the time index is empty");
   }
+  CO_TRY(co_await check_time_index_end(environment_, *this, directory, *fresh));
   if (has_transaction_index) {
     name = path(directory, FileKind::transaction_index);
     CO_TRY(const Bytes aborted, co_await runtime::read_file(environment_.disk, std::move(name)));
@@ -388,7 +390,7 @@ runtime::Task<Result<>> Segment::find_indexed_timestamp(const std::string& direc
   const auto last = co_await last_indexed_time(directory);
   if (gone()) co_return replaced();
   if (max_timestamp_known) co_return Result<>();  // another task was quicker
-  if (last) {
+  if (last && !has_doubtful_offset(*this, *last)) {
     max_timestamp = *last;
     max_timestamp_known = true;
   } else {

@@ -50,6 +50,7 @@ GUARDS = {
     "D13": Guard("the leader epochs confirm a checkpointed log start offset", "storage", "LossMarkerTest.*"),
     "D14": Guard("the only voter does not take an old zeroed sector for a torn write", "storage", "BadSectors.*_D14"),
     "D15": Guard("a repair that lowers a checkpoint marks the loss", "storage", "BadSectors.*_D15"),
+    "D16": Guard("a time index that points beyond its segment is not used", "storage", "Idle.*_D16"),
     "F1": Guard("a log reset accepts that a delayed deletion has removed a file", "storage", "FileRaces.*_F1"),
     "F2": Guard("a log is not flushed while it is reset", "storage", "FileRaces.*_F2"),
     "F3": Guard("all shards return preallocated space before a write is rejected", "storage", "SmallDisk.*_F3"),

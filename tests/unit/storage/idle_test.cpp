@@ -86,6 +86,19 @@ TEST(Idle, segments_with_a_damaged_time_index_tell_their_age_all_the_same) {
   }
 }
 
+TEST(Idle, segments_with_an_ordered_time_index_of_garbage_expire_on_time_D16) {
+  Stage stage;
+  ASSERT_TRUE(stage.open());
+  append_segments(stage, 2);
+  stage.reopen();
+  stage.machine().damage(std::string(data_directory) + "/topic-0/00000000000000000000.timeindex",
+                         Bytes(log::TimeIndex::entry_size, std::byte{0x55}));
+  stage.log()->set_high_watermark(stage.log()->log_end());
+  stage.options.retention.retention_ms = stage.environment().now_ms() - 1'500;
+  stage.log()->configure(stage.options);
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 1U);
+}
+
 TEST(Idle, logs_drop_the_indexes_that_a_reader_has_loaded) {
   Stage stage;
   ASSERT_TRUE(stage.open());

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+// A time index has no checksum, and a short one is often in order even if it is garbage. Its last
+// offset then lies far beyond the segment. Owner: a Segment, while it reads its indexes.
+#pragma once
+
+#include "segment.hpp"
+
+namespace cairn::storage {
+
+/// Whether the entry claims more offsets than the segment has bytes. Only compaction and strong
+/// compression explain that, so other segments need no further check.
+bool has_doubtful_offset(const Segment& segment, log::TimestampOffset entry);
+/// Fails with corrupt_message if the last entry is doubtful, and the batches end before it.
+runtime::Task<Result<>> check_time_index_end(Environment& environment, Segment& segment,
+                                             std::string directory, const SegmentIndexes& indexes);
+
+}  // namespace cairn::storage
