@@ -122,17 +122,29 @@ class OperatorRun {
   }
 
   /// I50. Afterwards the reads show what the store has.
+  /// The operator's last request can arrive after its process has ended, and undo the settings.
   bool empty_disks() {
     const Settings settings{
         {"local.retention.ms", "100"}, {"remote.log.copy.disable", ""}, {"remote.copy.lag.ms", ""}};
-    for (const std::string& topic : topics()) {
-      if (!metadata::is_tiered(*cluster_.newest_image(), topic)) continue;
-      if (!require(clients_.configure(topic, settings), "shortening local retention")) return false;
-    }
-    return await("I50", 2min, [this] {
-      restart_brokers_new_to_store();
-      return cluster_.all_ready() ? local_remainder() : "a node is not ready";
-    });
+    const auto is_undone = [&](const std::string& topic) {
+      const auto image = cluster_.newest_image();
+      return metadata::is_tiered(*image, topic) &&
+             setting_of(*image, topic, "local.retention.ms") != "100";
+    };
+    do {
+      for (const std::string& topic : topics()) {
+        if (!metadata::is_tiered(*cluster_.newest_image(), topic)) continue;
+        if (!require(clients_.configure(topic, settings), "shortening local retention"))
+          return false;
+      }
+      const bool has_ended = await("I50", 2min, [&]() -> std::string {
+        if (std::ranges::any_of(topics(), is_undone)) return {};
+        restart_brokers_new_to_store();
+        return cluster_.all_ready() ? local_remainder() : "a node is not ready";
+      });
+      if (!has_ended) return false;
+    } while (std::ranges::any_of(topics(), is_undone));
+    return true;
   }
 
   /// A broker with a new disk cannot tell an emptied store from a wrong one, so it keeps its local
