@@ -193,10 +193,13 @@ def test_the_manifest_tells_a_deleted_service_from_a_failure_of_dns():
 def test_a_node_without_clients_and_without_a_quorum_may_stop():
     with mock_pod(serves_clients=False) as pod, Cluster(pod.folder / "nodes", 3) as cluster:
         own = cluster.nodes[0]
-        own.port = 9092
+        own.port, own.http_port = 9092, 9404
         own.settings |= {"listeners": f"PLAINTEXT://{own.bootstrap},CONTROLLER://127.0.0.1:{own.controller_port}",
                          "cairn.http.listener": "127.0.0.1:9404"}
         cluster.start()
+        while cluster.active() is own:  # a former follower remembers its leader after a restart
+            own.stop()
+            own.start()
         for other in cluster.nodes[1:]:
             other.kill()
         pod.start()

@@ -41,13 +41,14 @@ read_scale() {
   fi
 }
 
-# Whether the server has not started, or serves no clients and has no quorum leader. Exit code 7 is a refused connection.
+# Whether the server has not started, or serves no clients and has no quorum leader. A voter that has lost contact with its
+# leader still reports that leader's ID, in the state `prospective`. curl's exit code 7 is a refused connection.
 is_idle() {
-  local metrics curl=(curl --silent --max-time 5 --noproxy '*')
-  "${curl[@]}" --output /dev/null 127.0.0.1:9092
-  (($? == 7)) || return 1
-  metrics=$("${curl[@]}" --header @- 127.0.0.1:9404/metrics <<<"Authorization: Bearer ${KAFKA_CAIRN_HTTP_METRICS_TOKEN-}")
-  (($? == 7)) || grep --quiet --line-regexp 'kafka_server_raft_metrics_current_leader -1' <<<"$metrics"
+  local metrics
+  ! (: </dev/tcp/127.0.0.1/9092) 2>/dev/null || return 1
+  metrics=$(curl --silent --max-time 5 --noproxy '*' --header @- 127.0.0.1:9404/metrics \
+    <<<"Authorization: Bearer ${KAFKA_CAIRN_HTTP_METRICS_TOKEN-}")
+  (($? == 7)) || grep --quiet --extended-regexp '^kafka_server_raft_metrics_current_(leader -1$|state_info.*"prospective")' <<<"$metrics"
 }
 
 # An election takes seconds, and it may need this node's vote.
