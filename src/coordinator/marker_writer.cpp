@@ -39,7 +39,8 @@ struct MarkerWriter::Marking {
 };
 
 runtime::Task<> MarkerWriter::write_here(const Order& order, std::vector<std::size_t> places) {
-  const Bytes batch = machine::build_marker_batch(order.marker, shard_.clock().wall());
+  const WallTime time = partitions_.directories().environment().read_retention_clock().stamp;
+  const Bytes batch = machine::build_marker_batch(order.marker, time);
   Bytes copies(batch.size() * places.size());  // each log stamps its own
   const log::Admission admission{.origin = record::Origin::coordinator, .rule = order.marker.rule};
   std::vector<Marking> markings;

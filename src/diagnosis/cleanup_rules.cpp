@@ -104,6 +104,7 @@ class CleanupRules {
     if (!stepped_.empty()) return;
     note("retention next deletes " + next_deletion());
     for (const Cleanup* log : logs_) {
+      examine_remote(*log);
       if (!log->is_tiered) examine_kept(*log);
     }
   }
@@ -135,17 +136,37 @@ class CleanupRules {
                : "a segment at a time that is unknown until its first check since the start";
   }
 
-  void examine_kept(const Cleanup& log) {
+  bool is_in_future(std::int64_t timestamp, std::int64_t retention_ms) const {
     constexpr std::int64_t minute_ms = 60'000, hour_ms = 60 * minute_ms;
+    return retention_ms >= 0 && timestamp > now_ + std::clamp(retention_ms, minute_ms, hour_ms);
+  }
+
+  void add_future_timestamp(const Cleanup& log, std::string_view segment, std::int64_t timestamp) {
+    add(Code::retention_future_timestamps, log, "keeps records longer than retention.ms",
+        fmt::format("its oldest {} has a record with the future timestamp {}; retention.ms "
+                    "counts from then. Fix the producer's clock or unit, or set "
+                    "message.timestamp.type=LogAppendTime",
+                    segment, timestamp));
+  }
+
+  /// The limits that a tiered log reports are the local ones, which a future timestamp does not
+  /// block.
+  void examine_remote(const Cleanup& log) {
+    const auto settings = exam_.facts.topic_settings.find(log.partition.topic);
+    if (settings == exam_.facts.topic_settings.end()) return;
+    const bool is_remote = log.oldest_remote_timestamp != no_timestamp;
+    if (!is_remote && !log.is_tiered) return;
+    const std::int64_t timestamp =
+        is_remote ? log.oldest_remote_timestamp : log.oldest_largest_timestamp;
+    if (is_in_future(timestamp, number_in(settings->second, "retention.ms").value_or(-1)))
+      add_future_timestamp(log, is_remote ? "remote segment" : "segment", timestamp);
+  }
+
+  void examine_kept(const Cleanup& log) {
     const bool by_time = log.retention_ms >= 0 && log.oldest_largest_timestamp >= 0;
-    const std::int64_t ahead = by_time ? log.oldest_largest_timestamp - now_ : 0;
     const std::int64_t age = log.oldest_first_timestamp < 0 ? 0 : now_ - log.oldest_first_timestamp;
-    if (by_time && ahead > std::clamp(log.retention_ms, minute_ms, hour_ms)) {
-      add(Code::retention_future_timestamps, log, "keeps records longer than retention.ms",
-          fmt::format("its oldest segment has a record with the future timestamp {}; retention.ms "
-                      "counts from then. Fix the producer's clock or unit, or set "
-                      "message.timestamp.type=LogAppendTime",
-                      log.oldest_largest_timestamp));
+    if (is_in_future(log.oldest_largest_timestamp, log.retention_ms)) {
+      add_future_timestamp(log, "segment", log.oldest_largest_timestamp);
     } else if (by_time && age / 2 > log.retention_ms && expiry_of(log) > now_) {
       add(Code::retention_active_segment, log,
           fmt::format("has records that are {} old, although retention.ms is {}", time_text(age),

@@ -22,20 +22,59 @@ bool is_compacted_topic(const Facts& facts, const std::string& name) {
   return policy != settings->second.end() && policy->second.contains("compact");
 }
 
+Finding clock_finding(BrokerId id, const status::IgnoredStep& step) {
+  Finding finding{
+      .code = step.is_step() ? Code::retention_clock_step : Code::retention_clock_unconfirmed,
+      .subject = broker_subject(id),
+      .summary = fmt::format("retention and compaction are delayed on broker {}", id),
+      .cause = fmt::format("it {}{} a wrong clock would expire records early; {}",
+                           describe_ignored_step(step), step.is_step() ? ", because" : ", and",
+                           remedy_of_ignored_step(step))};
+  if (step.is_step()) {
+    finding.next_command = fmt::format("cairn cluster can-stop {}", id);
+    finding.later = {
+        {"end the wait on that node, if its clock is right", "systemctl restart cairnd"}};
+  } else if (step.kind == "unconfirmed") {
+    finding.next_command = "cairn cluster health";
+    finding.later = {{"end the wait, on a node that is down", "systemctl start cairnd"}};
+  } else {
+    finding.next_command = fmt::format("cairn why broker {}", id);
+    finding.later = {
+        {"end the wait, on the node whose clock is wrong", "timedatectl set-ntp true"}};
+  }
+  return finding;
+}
+
+Finding invalid_settings_finding(const std::string& topic, BrokerId broker,
+                                 const Settings& settings) {
+  Finding finding{.code = Code::retention_setting_invalid};
+  std::string target = "broker default";
+  if (!topic.empty()) {
+    finding.subject = {Subject::Kind::topic, topic};
+    target = command_on("topic", topic);
+  } else if (broker != no_broker) {
+    finding.subject = broker_subject(broker);
+    target = fmt::format("broker {}", broker);
+  }
+  finding.summary = fmt::format("{} has an invalid retention or compaction setting", target);
+  finding.cause =
+      "the setting deletes no records until you correct it, because a default could delete records "
+      "that must be kept";
+  finding.next_command = "cairn config get " + target;
+  std::string correction = "cairn config set " + target;
+  for (const auto& [key, value] : settings) {
+    finding.evidence.push_back(fmt::format("{} is {}", key, shell_word(value)));
+    correction += fmt::format(" {}=VALUE", key);
+  }
+  finding.later = {{"set a valid value", correction}};
+  return finding;
+}
+
 }  // namespace
 
 void examine_clock_steps(Examination& exam) {
   for (const auto& [id, step] : exam.storage.ignored_steps) {
-    Finding finding{
-        .code = Code::retention_clock_step,
-        .subject = broker_subject(id),
-        .summary = fmt::format("retention and compaction are delayed on broker {}", id),
-        .cause = fmt::format("it {}, because a wrong clock would expire records early; correct the "
-                             "clock, or restart the node if the clock is right",
-                             describe_ignored_step(step)),
-        .next_command = fmt::format("cairn cluster can-stop {}", id),
-        .later = {
-            {"end the wait on that node, if its clock is right", "systemctl restart cairnd"}}};
+    Finding finding = clock_finding(id, step);
     if (const status::Node* const node = exam.report(id).node())
       finding.evidence.push_back("its clock shows " + utc_text(node->now));
     if (const auto* disk = exam.storage.full_within(id, std::chrono::milliseconds(step.left_ms))) {
@@ -44,6 +83,21 @@ void examine_clock_steps(Examination& exam) {
                       human_duration(std::chrono::seconds(disk->seconds_left))));
     }
     if (has_replica_of_subject(exam, id)) finding.related.push_back(exam.question.subject);
+    exam.add(std::move(finding));
+  }
+}
+
+void examine_invalid_settings(Examination& exam) {
+  std::map<std::pair<std::string, BrokerId>, Settings> by_resource;
+  for (const auto& [id, broker] : exam.facts.brokers) {
+    for (const status::InvalidSetting& one : broker.report.invalid_settings)
+      by_resource[{one.topic, one.broker}][one.key] = one.value;
+  }
+  for (const auto& [resource, settings] : by_resource) {
+    const auto& [topic, broker] = resource;
+    Finding finding = invalid_settings_finding(topic, broker, settings);
+    if (topic.empty() && (broker == no_broker || has_replica_of_subject(exam, broker)))
+      finding.related.push_back(exam.question.subject);
     exam.add(std::move(finding));
   }
 }

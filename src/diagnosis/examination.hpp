@@ -62,6 +62,7 @@ void examine_traffic(Examination& exam);
 void examine_disks(Examination& exam);
 void examine_cleanup(Examination& exam);
 void examine_clock_steps(Examination& exam);
+void examine_invalid_settings(Examination& exam);
 void examine_disk_health(Examination& exam);
 void examine_damage(Examination& exam);
 void examine_lag(Examination& exam);

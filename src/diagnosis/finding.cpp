@@ -149,10 +149,11 @@ std::vector<Finding> diagnose(const Facts& facts, const Question& question) {
   Examination exam{facts, question};
   // Some rules stay silent about what an earlier one has explained.
   for (const auto examine :
-       {examine_cluster, examine_partitions, examine_backups, examine_traffic, examine_disks,
-        examine_cleanup, examine_disk_health, examine_damage, examine_membership, examine_positions,
-        examine_lag, examine_clients, examine_topics, examine_errors, examine_connections,
-        examine_risks, examine_clock_steps, examine_balance, examine_tiering}) {
+       {examine_cluster,     examine_partitions,       examine_backups,     examine_traffic,
+        examine_disks,       examine_cleanup,          examine_disk_health, examine_damage,
+        examine_membership,  examine_positions,        examine_lag,         examine_clients,
+        examine_topics,      examine_errors,           examine_connections, examine_risks,
+        examine_clock_steps, examine_invalid_settings, examine_balance,     examine_tiering}) {
     examine(exam);
   }
   std::erase_if(exam.findings,

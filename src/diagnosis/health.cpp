@@ -144,8 +144,8 @@ void judge_retention(const StorageStatus& storage, std::vector<Problem>& problem
   };
   for (const auto& [id, step] : storage.ignored_steps) {
     add(id, std::chrono::milliseconds(step.left_ms),
-        fmt::format("retention {}; correct the clock, or restart the node if the clock is right",
-                    describe_ignored_step(step)));
+        fmt::format("{} {}; {}", step.is_step() ? "retention" : "retention is delayed: it",
+                    describe_ignored_step(step), remedy_of_ignored_step(step)));
   }
   for (const auto& [id, store] : storage.stores) {
     if (store.failing.empty()) continue;

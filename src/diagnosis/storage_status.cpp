@@ -99,8 +99,24 @@ std::string describe_ignored_step(const status::IgnoredStep& step) {
     return human_duration(
         std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, century.count())));
   };
-  return fmt::format("ignores a forward step of its clock by {} for another {}", text(step.step_ms),
+  if (step.kind == "unconfirmed") {
+    return fmt::format("waits up to {} more for another broker to confirm its clock",
+                       text(step.left_ms));
+  }
+  if (!step.is_step()) {
+    return fmt::format("has a clock that is {} {} those of other brokers", text(step.step_ms),
+                       step.kind == "ahead" ? "ahead of" : "behind");
+  }
+  return fmt::format("ignores a {} step of its clock by {} for another {}",
+                     step.kind.empty() ? "forward" : "backward", text(step.step_ms),
                      text(step.left_ms));
+}
+
+std::string_view remedy_of_ignored_step(const status::IgnoredStep& step) {
+  if (step.is_step()) return "correct the clock, or restart the node if the clock is right";
+  return step.kind == "unconfirmed" ? "start or reconnect another broker, or run `cairn cluster "
+                                      "decommission ID` for each that will not return"
+                                    : "synchronize the clocks of all brokers";
 }
 
 bool responds_again(const status::Directory& directory) {

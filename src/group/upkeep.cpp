@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The background work of a group machine: deadlines, offset retention and deleted topics.
+#include <cairn/base/mutant.hpp>
 #include <cairn/base/required.hpp>
 #include <cairn/group/group_machine.hpp>
 
@@ -42,6 +43,7 @@ void GroupMachine::expire_own(Decision& out, const DeadlineKey& due, Now now) {
 
 /// One step of the sweep: visits groups in order, until the batch is full or all are visited.
 void GroupMachine::sweep_offsets(Decision& out, Now now) {
+  const WallTime time = MUTANT("CLK6") ? now.wall : now.expiry();
   auto next = sweep_cursor_ ? groups_.lower_bound(*sweep_cursor_) : groups_.begin();
   sweep_cursor_.reset();
   for (; next != groups_.end(); ++next) {
@@ -52,7 +54,7 @@ void GroupMachine::sweep_offsets(Decision& out, Now now) {
       continue;
     }
     const bool nothing_left =
-        offsets_.remove_expired(out.records, id, group, now.wall, config_.offsets_retention);
+        offsets_.remove_expired(out.records, id, group, time, config_.offsets_retention);
     if (out.records.size() >= OffsetTable::most_removed_at_once) {
       sweep_cursor_ = id;  // it may have more
       break;

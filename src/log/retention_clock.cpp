@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <utility>
 
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/retention_clock.hpp>
@@ -9,41 +10,81 @@ namespace cairn::log {
 namespace {
 
 /// Far above the corrections of a synchronized clock.
-constexpr std::chrono::milliseconds tolerated_clock_step = std::chrono::minutes(10);
-/// The step may also have corrected the clock, and the disks must not fill up meanwhile.
-constexpr std::chrono::milliseconds longest_ignored_step = std::chrono::hours(24);
+constexpr std::chrono::milliseconds tolerated_clock_error = std::chrono::minutes(10);
+/// The wall clock may be right after all, and the disks must not fill up meanwhile.
+constexpr std::chrono::milliseconds longest_clock_doubt = std::chrono::hours(24);
+
+WallTime continued_time(WallTime time, Duration elapsed) {
+  return time + std::chrono::floor<std::chrono::milliseconds>(elapsed);
+}
 
 }  // namespace
 
-WallTime RetentionClock::read(Instant now, WallTime wall) {
-  using std::chrono::milliseconds;
-  const WallTime expected = accepted_ + std::chrono::floor<milliseconds>(now - accepted_at_);
-  const milliseconds step = wall - expected;
-  const bool keeps_base = remembers_time_before(step, now) && !MUTANT("W1");
-  if (step > tolerated_clock_step && !MUTANT("X7")) {
-    if (!ignored_) stepped_at_ = now;
-    const Instant counts_at = stepped_at_ + std::min(step, longest_ignored_step);
-    ignored_ = IgnoredStep{step, counts_at};
-    if (now < counts_at) return expected;
-  }
-  ignored_.reset();
-  if (keeps_base) return wall;
-  accepted_at_ = now;
-  accepted_ = wall;
-  return wall;
+void RetentionClock::await_other_clocks(Instant now) {
+  if (!MUTANT("CLK1")) comparison_ = Comparison{now, std::nullopt};
 }
 
-/// A large backward step that has lasted was a correction. The time before it is then forgotten, so
-/// that a return to that wrong time is ignored like any other forward step.
-bool RetentionClock::remembers_time_before(std::chrono::milliseconds step, Instant now) {
-  if (step >= -tolerated_clock_step) {
-    behind_since_.reset();
-    return step.count() < 0;
+void RetentionClock::compare(Instant now, WallTime wall, std::vector<WallTime> others) {
+  comparison_.reset();
+  if (others.empty()) return;
+  others.push_back(wall);
+  std::ranges::sort(others);
+  // Of two middle clocks the earlier one counts, so a majority has always reached the median.
+  comparison_ = Comparison{now, others[(others.size() - 1) / 2]};
+}
+
+RetentionClock::Reading RetentionClock::read(Instant now, WallTime wall) {
+  using enum Doubt::Kind;
+  if (!comparison_ || now - comparison_->at >= longest_clock_doubt)
+    return read_across_steps(now, wall);
+  const auto [compared_at, median] = *comparison_;
+  const Instant ends_at = compared_at + longest_clock_doubt;
+  if (!median) {
+    const auto waited = std::chrono::floor<std::chrono::milliseconds>(now - compared_at);
+    return {WallTime(), read_across_steps(now, wall).stamp, Doubt{unconfirmed, waited, ends_at}};
   }
-  const Instant since = behind_since_.value_or(now);
-  const bool is_recent = now - since < longest_ignored_step;
-  behind_since_ = is_recent ? std::optional(since) : std::nullopt;
-  return is_recent;
+  const WallTime agreed = continued_time(*median, now - compared_at);
+  const std::chrono::milliseconds lead = wall - agreed;
+  // A step away from a time that no other broker ever had is a correction.
+  if (std::chrono::abs(lead) <= tolerated_clock_error && !std::exchange(is_confirmed_, true))
+    accept(now, wall);
+  Reading reading = read_across_steps(now, wall);
+  if (lead > tolerated_clock_error && !MUTANT("CLK2")) {
+    reading.expiry = std::min(reading.expiry, agreed);
+    reading.doubt = Doubt{ahead, lead, ends_at};
+  } else if (lead < -tolerated_clock_error && !MUTANT("CLK3")) {
+    reading.stamp = std::max(reading.stamp, agreed);
+    reading.doubt = Doubt{behind, -lead, ends_at};
+  }
+  return reading;
+}
+
+RetentionClock::Reading RetentionClock::read_across_steps(Instant now, WallTime wall) {
+  using enum Doubt::Kind;
+  const WallTime expected = continued_time(accepted_, now - accepted_at_);
+  const std::chrono::milliseconds step = wall - expected;
+  const bool is_ahead = step > tolerated_clock_error && !MUTANT("X7");
+  const bool is_behind = step < -tolerated_clock_error && !MUTANT("W1");
+  ahead_since_ = is_ahead ? std::optional(ahead_since_.value_or(now)) : std::nullopt;
+  behind_since_ = is_behind ? std::optional(behind_since_.value_or(now)) : std::nullopt;
+  if (ahead_since_) {
+    const Instant counts_at = *ahead_since_ + std::min(step, longest_clock_doubt);
+    if (now < counts_at) return {expected, wall, Doubt{forward_step, step, counts_at}};
+  } else if (behind_since_) {
+    const Instant counts_at = *behind_since_ + longest_clock_doubt;
+    if (now < counts_at)
+      return {wall, MUTANT("CLK4") ? wall : expected, Doubt{backward_step, -step, counts_at}};
+  }
+  if (is_ahead || is_behind) is_confirmed_ = false;
+  // Small backward steps add up, so that one step may undo them all.
+  if (step.count() >= 0 || is_behind || MUTANT("W1")) accept(now, wall);
+  return {wall, wall};
+}
+
+void RetentionClock::accept(Instant now, WallTime wall) {
+  accepted_at_ = now;
+  accepted_ = wall;
+  ahead_since_ = behind_since_ = std::nullopt;
 }
 
 }  // namespace cairn::log

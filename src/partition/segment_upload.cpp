@@ -68,7 +68,8 @@ runtime::Task<Result<tiering::RemoteSegment>> SegmentUpload::describe(Trust trus
     CO_TRY(segment.max_timestamp, co_await tiers_.max_timestamp(local_.base));
   }
   // As in Kafka, records without timestamps age from the time of their segment.
-  if (segment.max_timestamp < 0) segment.max_timestamp = partition_.log().environment().now_ms();
+  if (segment.max_timestamp < 0)
+    segment.max_timestamp = partition_.log().environment().stamp_time_ms();
   co_return segment;
 }
 

@@ -103,6 +103,10 @@ void TieredLogs::describe_node(status::Report& report) const {
   report.remote_stores.push_back(std::move(store));
 }
 
+std::int64_t TieredLogs::oldest_remote_timestamp(const Partition& partition) {
+  return partition.remote()->upkeep.inventory().log_start.timestamp;
+}
+
 status::TieredPartition TieredLogs::describe(const Partition& partition) const {
   const RemoteLog& remote = *partition.remote();
   status::TieredPartition one{.partition = partition.id(),

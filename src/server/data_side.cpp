@@ -119,6 +119,8 @@ void DataSide::warn_of_idle_settings(const metadata::Image& image) const {
 Task<> DataSide::deliver(std::shared_ptr<const metadata::Image> image) {
   if (!load_failure.empty()) co_return;
   if (!loaded) {
+    if (image->brokers.size() > 1)
+      environment.retention_clock.await_other_clocks(shard().clock().now());
     if (auto result = co_await partitions.load(image); !result) {
       load_failure = result.error();
       co_return;

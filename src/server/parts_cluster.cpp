@@ -8,6 +8,7 @@
 #include <cairn/metadata/configs.hpp>
 
 #include "balancer_agent.hpp"
+#include "clock_comparison.hpp"
 #include "loopback_address.hpp"
 #include "parts.hpp"
 
@@ -268,6 +269,7 @@ Task<StartResult> Node::Parts::join_cluster() {
   broker_epoch = *epoch;
   report_failed_directories();  // while it registered
   if (const std::string why = load_failure(); !why.empty()) co_return std::unexpected(why);
+  data.tasks.spawn(compare_clocks(shards));
   co_await create_initial_users();
   if (auto applied = co_await protection.catch_up(); !applied) {
     co_return std::unexpected(applied.error().message());

@@ -38,7 +38,10 @@ void fields(Is<DamagedReplica> auto& replica, auto& field) {
   field("is_ahead_of_metadata", replica.is_ahead_of_metadata);
 }
 void fields(Is<IgnoredStep> auto& step, auto& field) {
-  field("step_ms", step.step_ms)("left_ms", step.left_ms);
+  field("step_ms", step.step_ms)("left_ms", step.left_ms)("kind", step.kind);
+}
+void fields(Is<InvalidSetting> auto& one, auto& field) {
+  field("topic", one.topic)("broker", one.broker)("key", one.key)("value", one.value);
 }
 void fields(Is<ForeignVoter> auto& voter, auto& field) { field("id", voter.id); }
 void fields(Is<Certificate> auto& certificate, auto& field) {
@@ -96,6 +99,7 @@ void fields(Is<Cleanup> auto& one, auto& field) {
   field("oldest_largest_timestamp", one.oldest_largest_timestamp);
   field("active_size", one.active_size)("active_first_timestamp", one.active_first_timestamp);
   field("clean_bytes", one.clean_bytes)("dirty_bytes", one.dirty_bytes);
+  field("oldest_remote_timestamp", one.oldest_remote_timestamp);
 }
 void fields(Is<Replica> auto& replica, auto& field) {
   fields(replica.partition, field);
@@ -148,6 +152,7 @@ void lists(Is<Report> auto& report, auto list) {
   list("published_directory", report.published_directories);
   list("damaged_replica", report.damaged_replicas);
   list("ignored_step", report.ignored_steps);
+  list("invalid_setting", report.invalid_settings);
   list("foreign_voter", report.foreign_voters);
   list("certificate", report.certificates);
   list("traffic", report.traffic);

@@ -12,23 +12,43 @@ namespace {
 /// A disk at its limit is full and not full many times a second.
 constexpr Duration least_between_reports = std::chrono::seconds(10);
 
+void log_clock_doubt(const log::RetentionClock::Doubt& doubt) {
+  using enum log::RetentionClock::Doubt::Kind;
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(doubt.length).count();
+  if (doubt.kind == forward_step) {
+    logging::error(
+        "the system clock stepped forward by {} s; retention and compaction ignore the step for "
+        "that long, at most for a day. Correct the clock, or restart the node if it is right",
+        seconds);
+  } else if (doubt.kind == backward_step) {
+    logging::error(
+        "the system clock stepped back by {} s; the broker's timestamps ignore the step for a day. "
+        "Correct the clock, or restart the node if it is right",
+        seconds);
+  } else if (doubt.kind != unconfirmed) {  // that is normal at startup
+    logging::error(
+        "the system clock is {} s {} the clocks of other brokers; data expires by the earlier "
+        "time. Synchronize the clocks",
+        seconds, doubt.kind == ahead ? "ahead of" : "behind");
+  }
+}
+
 }  // namespace
 
 std::uint64_t reserved_space(const EnvironmentLimits& limits, std::uint64_t total) {
   return std::min(limits.reserved_space, total / limits.reserved_part);
 }
 
-std::int64_t Environment::retention_time_ms() {
-  const bool was_known = retention_clock.ignores_step();
-  const WallTime wall = clock.wall();
-  const WallTime time = retention_clock.read(clock.now(), wall);
-  if (retention_clock.ignores_step() && !was_known) {
-    logging::error(
-        "the system clock stepped forward by {} s; retention and compaction ignore the step for "
-        "that long, at most for a day. Correct the clock, or restart the node if it is right",
-        std::chrono::floor<std::chrono::seconds>(wall - time).count());
-  }
-  return to_timestamp(time);
+log::RetentionClock::Reading Environment::read_retention_clock() {
+  const log::RetentionClock::Reading reading = retention_clock.read(clock.now(), clock.wall());
+  if (reading.doubt && reading.doubt->kind != logged_doubt) log_clock_doubt(*reading.doubt);
+  logged_doubt = reading.doubt.transform([](const auto& doubt) { return doubt.kind; });
+  return reading;
+}
+
+void Environment::compare_clocks(std::vector<WallTime> others) {
+  retention_clock.compare(clock.now(), clock.wall(), std::move(others));
+  read_retention_clock();
 }
 
 void DelayedDeletes::add(std::string path, Duration delay) {

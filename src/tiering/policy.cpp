@@ -109,8 +109,13 @@ LogStart next_log_start(const Catalog& catalog, ReplicaView replica,
       limits.retention_bytes < 0 ? 0 : total_size(catalog, replica, local_segments);
   const Offset retained = retained_start(catalog, replica, bytes, limits, now_ms);
   ASSERT(retained >= replica.log_start && replica.log_start >= known, "the log start never falls");
-  if (retained > replica.log_start) return {retained, retention};
-  return {replica.log_start, replica.log_start > known ? earlier_deletion : unchanged};
+  LogStart next{retained, replica.log_start > known ? earlier_deletion : unchanged};
+  if (retained > replica.log_start) next.reason = retention;
+  for_each_part(catalog, replica, [&](const SegmentPart& part, std::int64_t) {
+    if (part.next > retained) next.timestamp = part.segment.max_timestamp;
+    return part.next <= retained;
+  });
+  return next;
 }
 
 std::string_view to_string(LogStart::Reason reason) {

@@ -205,11 +205,12 @@ TransactionMachine::Decision TransactionMachine::refused(const Decision& decisio
 
 /// One step of the sweep that expires idle transactional IDs.
 void TransactionMachine::sweep(Decision& out, Now now) {
+  const WallTime time = MUTANT("CLK7") ? now.wall : now.expiry();
   auto next = sweep_cursor_ ? durable_.lower_bound(*sweep_cursor_) : durable_.begin();
   sweep_cursor_.reset();
   for (; next != durable_.end(); ++next) {
     const auto& [id, transaction] = *next;
-    const std::int64_t idle = to_timestamp(now.wall) - transaction.updated;
+    const std::int64_t idle = to_timestamp(time) - transaction.updated;
     if (!transaction.is_over() || idle < rules_.id_expiration.count()) continue;
     if (live_.contains(id)) continue;
     if (out.records.size() == most_tombstones) {

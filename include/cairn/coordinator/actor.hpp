@@ -130,7 +130,7 @@ class Actor {
     Input input;
   };
 
-  Now now() const { return {shard_.clock().now(), shard_.clock().wall()}; }
+  Now now() const { return options_.read_time(shard_.clock()); }
 
   runtime::Task<> load() {
     const Machine empty = machine_;
@@ -166,8 +166,7 @@ class Actor {
       note_commits();
       Decision decision = next.input(machine_, next.id, now(), shard_.random());
       if (decision.any()) {
-        const Result<Offset> first =
-            co_await write(*log_, decision, shard_.clock().wall(), options_.codec);
+        const Result<Offset> first = co_await write(*log_, decision, now().wall, options_.codec);
         if (state_ == State::stopped) break;  // everyone has been answered
         if (first) {
           ASSERT(*first > last_applied_, "records are applied once, in the order of the log");

@@ -9,7 +9,9 @@
 
 #include <cairn/base/ids.hpp>
 #include <cairn/base/time.hpp>
+#include <cairn/machine/decision.hpp>
 #include <cairn/record/batch.hpp>
+#include <cairn/runtime/clock.hpp>
 #include <cairn/runtime/event.hpp>
 
 namespace cairn::coordinator {
@@ -28,6 +30,9 @@ struct ActorOptions {
   record::Codec codec = record::Codec::none;  // offsets.topic.compression.codec
   /// Called after each change with the machine's earliest deadline.
   std::function<void(Instant)> deadline_moved = [](Instant) {};
+  std::function<machine::Now(const runtime::Clock&)> read_time = [](const runtime::Clock& clock) {
+    return machine::Now{clock.now(), clock.wall()};
+  };
 };
 
 }  // namespace cairn::coordinator

@@ -33,7 +33,7 @@ class LedActors {
     std::shared_ptr<partition::Partition> partition;
   };
 
-  /// `common` without partition, epoch and deadline_moved.
+  /// `common` without partition, epoch, deadline_moved and read_time.
   LedActors(runtime::Shard& shard, std::string_view topic, ActorOptions common)
       : shard_(shard), topic_(topic), common_(std::move(common)), tasks_(shard.context()) {}
 
@@ -65,6 +65,11 @@ class LedActors {
     options.epoch = epoch;
     options.deadline_moved = [this](Instant earliest) {
       if (earliest < next_wake_) deadline_moved_.set();
+    };
+    storage::Environment& environment = partition->records().local_log().environment();
+    options.read_time = [&environment](const runtime::Clock& clock) {
+      const log::RetentionClock::Reading time = environment.read_retention_clock();
+      return Now{clock.now(), time.stamp, time.expiry};
     };
     auto actor = std::make_shared<Actor>(shard_, log_of(partition, epoch), std::move(machine),
                                          std::move(options), std::move(do_work));

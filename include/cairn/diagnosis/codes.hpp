@@ -104,6 +104,8 @@ enum class Code : std::uint8_t {
   records_expire_on_arrival,
   repeated_error,
   retention_clock_step,
+  retention_clock_unconfirmed,
+  retention_setting_invalid,
   retention_future_timestamps,
   retention_active_segment,
   retention_cleaner,

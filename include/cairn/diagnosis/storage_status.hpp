@@ -44,6 +44,7 @@ std::string directory_name(const status::Directory& directory);
 std::string describe_space(const status::Directory& directory);
 /// "ignores a forward step of its clock by 2 h for another 90 min".
 std::string describe_ignored_step(const status::IgnoredStep& step);
+std::string_view remedy_of_ignored_step(const status::IgnoredStep& step);
 /// The measurement that shows why it is unhealthy. May be empty.
 std::string describe_fault(const status::Directory& directory);
 

@@ -1,12 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// The time by which records expire. It follows the wall clock, except after a forward step: a clock
-// that was set wrong would otherwise expire every log at once. A step counts only after the wall
-// clock has kept it for as long as the step itself, or for a day. Until then, time continues from
-// before the step. A step that only undoes a backward step of the last day counts at once.
-// Invariant: it is never ahead of the wall clock. Owner: storage::Environment.
+// The time by which data expires, and the time with which the broker stamps data that will expire.
+// Both follow the wall clock, unless one of two other sources differs by more than ten minutes:
+//
+// - The time before a step, continued by the monotonic clock. A forward step counts after the wall
+//   clock has kept it for as long as the step itself, or for a day. A backward step counts after a
+//   day, and a step that undoes it counts at once.
+// - The median of this and other brokers' clocks. It is valid for a day. A broker that starts in a
+//   cluster expires nothing until it has one, or for a day.
+//
+// Data then expires by the earliest of these times, and is stamped with the latest.
+// Invariant: expiry <= wall clock <= stamp. Owner: storage::Environment.
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include <cairn/base/time.hpp>
 
@@ -14,26 +21,43 @@ namespace cairn::log {
 
 class RetentionClock {
  public:
-  struct IgnoredStep {
+  /// Why the wall clock is not followed.
+  struct Doubt {
+    enum class Kind : std::uint8_t { forward_step, backward_step, unconfirmed, ahead, behind };
+
+    Kind kind;
+    /// Of the step, of the difference from the other brokers, or of the wait for them so far.
     std::chrono::milliseconds length;
-    Instant counts_at;
+    Instant ends_at;  // unless other brokers report their clocks again
+  };
+  struct Reading {
+    WallTime expiry;  // the start of 1970 while the time is unconfirmed
+    WallTime stamp;
+    std::optional<Doubt> doubt = {};
   };
 
   RetentionClock(Instant now, WallTime wall) : accepted_at_(now), accepted_(wall) {}
 
-  WallTime read(Instant now, WallTime wall);
-  /// The step that the last read ignored, if any.
-  const std::optional<IgnoredStep>& ignored_step() const { return ignored_; }
-  bool ignores_step() const { return ignored_.has_value(); }
+  /// Makes the time unconfirmed until compare() is called.
+  void await_other_clocks(Instant now);
+  /// `others` are the clocks of other brokers. Empty means that no broker is able to report one.
+  void compare(Instant now, WallTime wall, std::vector<WallTime> others);
+  Reading read(Instant now, WallTime wall);
 
  private:
-  bool remembers_time_before(std::chrono::milliseconds step, Instant now);
+  struct Comparison {
+    Instant at;
+    std::optional<WallTime> median;  // null: it is awaited
+  };
+
+  Reading read_across_steps(Instant now, WallTime wall);
+  void accept(Instant now, WallTime wall);
 
   Instant accepted_at_;
   WallTime accepted_;
-  Instant stepped_at_{};  // of ignored_
-  std::optional<IgnoredStep> ignored_;
-  std::optional<Instant> behind_since_;
+  bool is_confirmed_ = false;                          // other brokers have agreed with accepted_
+  std::optional<Instant> ahead_since_, behind_since_;  // of accepted_
+  std::optional<Comparison> comparison_;
 };
 
 }  // namespace cairn::log

@@ -64,6 +64,10 @@ inline Bytes build_marker_batch(const Marker& marker, WallTime time) {
 struct Now {
   Instant instant;
   WallTime wall;
+  WallTime expiry_limit = WallTime::max();  // earlier than `wall` while that is in doubt
+
+  /// The time by which offsets and transactional IDs expire.
+  WallTime expiry() const { return expiry_limit < wall ? expiry_limit : wall; }
 };
 
 /// Identifies a request until its response. The actor assigns the IDs and never reuses one.

@@ -27,6 +27,8 @@ class TieredLogs {
   /// The store with this shard's sums, and the partitions that fail.
   void describe_node(status::Report& report) const;
   void add_samples(std::vector<Sample>& samples) const;
+  /// The largest timestamp of the oldest remote segment. REQUIRES: the partition has a RemoteLog.
+  static std::int64_t oldest_remote_timestamp(const Partition& partition);
   /// REQUIRES: the partition has a RemoteLog.
   status::TieredPartition describe(const Partition& partition) const;
 

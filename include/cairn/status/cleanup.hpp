@@ -30,7 +30,8 @@ struct Cleanup {
   std::int64_t oldest_size = 0;
   std::int64_t oldest_first_timestamp = no_timestamp, oldest_largest_timestamp = no_timestamp;
   std::int64_t active_size = 0, active_first_timestamp = no_timestamp;
-  std::int64_t clean_bytes = 0, dirty_bytes = 0;  // of the closed segments
+  std::int64_t clean_bytes = 0, dirty_bytes = 0;        // of the closed segments
+  std::int64_t oldest_remote_timestamp = no_timestamp;  // the largest of the oldest remote segment
 };
 
 }  // namespace cairn::status

@@ -67,10 +67,22 @@ struct DamagedReplica {
   bool is_ahead_of_metadata = false;
 };
 
-/// A forward step of the broker's clock that retention and compaction ignore on one shard.
+/// Why retention and compaction do not follow the broker's clock on one shard.
 struct IgnoredStep {
-  std::int64_t step_ms = 0;
-  std::int64_t left_ms = 0;  // until it counts
+  std::int64_t step_ms = 0;  // or the difference from other brokers, or the wait for them so far
+  std::int64_t left_ms = 0;  // until the clock counts
+  /// Empty for a forward step, or "backward". The clock may also be "ahead" of other brokers,
+  /// "behind" them, or "unconfirmed" by any.
+  std::string kind = {};
+
+  bool is_step() const { return kind.empty() || kind == "backward"; }
+};
+
+/// A stored retention or compaction setting that cannot be parsed, and so deletes nothing.
+struct InvalidSetting {
+  std::string topic = {};       // empty for a setting of brokers
+  BrokerId broker = no_broker;  // no_broker for a topic, or for the default of all brokers
+  std::string key = {}, value = {};
 };
 
 /// A voter that has responded to this node with another cluster ID.
@@ -209,6 +221,7 @@ struct Report {
   std::vector<Directory> published_directories;  // the unhealthy ones of all brokers
   std::vector<DamagedReplica> damaged_replicas;
   std::vector<IgnoredStep> ignored_steps;
+  std::vector<InvalidSetting> invalid_settings;
   std::vector<ForeignVoter> foreign_voters;
   std::vector<Certificate> certificates;
   std::vector<Traffic> traffic;  // oldest first

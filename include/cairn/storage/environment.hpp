@@ -144,8 +144,14 @@ struct Environment {
         retention_clock(clock.now(), clock.wall()) {}
 
   std::int64_t now_ms() const { return to_timestamp(clock.wall()); }
-  /// The time by which records expire: now_ms(), unless the wall clock has just stepped forward.
-  std::int64_t retention_time_ms();
+  /// Also logs when the retention clock begins to doubt the wall clock.
+  log::RetentionClock::Reading read_retention_clock();
+  /// The time by which records and producers expire. It is never later than now_ms().
+  std::int64_t retention_time_ms() { return to_timestamp(read_retention_clock().expiry); }
+  /// The time from which the retention of new data counts. It is never earlier than now_ms().
+  std::int64_t stamp_time_ms() { return to_timestamp(read_retention_clock().stamp); }
+  /// See RetentionClock::compare().
+  void compare_clocks(std::vector<WallTime> others);
   /// Frees the read buffers that were not used since the previous call.
   void release_unused_buffers();
   /// Counts a flush that began then.
@@ -174,6 +180,7 @@ struct Environment {
   std::uint64_t first_writes = 0;              // that brought a log to the disk
   Histogram* flush_times = nullptr;            // in the shard's Metrics; null: nobody counts
   log::RetentionClock retention_clock;
+  std::optional<log::RetentionClock::Doubt::Kind> logged_doubt;
 };
 
 }  // namespace cairn::storage

@@ -43,6 +43,7 @@ struct LogStart {
   enum class Reason : std::uint8_t { unchanged, earlier_deletion, retention };
   Offset offset{0};
   Reason reason = Reason::unchanged;
+  std::int64_t timestamp = no_timestamp;  // the largest of the remote segment at the offset
 };
 /// Combines proven_start() and retained_start().
 LogStart next_log_start(const Catalog& catalog, ReplicaView replica,

@@ -14,6 +14,7 @@
 #include <cairn/coordinator/group_features.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/protocol/api_table.hpp>
+#include <cairn/protocol/clock_tag.hpp>
 
 #include "dispatch/route.hpp"
 #include "session.hpp"
@@ -141,6 +142,8 @@ runtime::Task<ApiVersionsResponse> handle(Broker& broker, const RequestContext& 
     if (versions.min <= versions.max) response.api_keys.push_back(range_of(api.key, versions));
   }
   if (context.version >= 3) add_features(response, broker, context.version);
+  if (protocol::requests_clock(request.unknown_tags))
+    protocol::set_clock(response.unknown_tags, broker.shard.clock().wall());
   co_return response;
 }
 

@@ -6,6 +6,7 @@
 
 #include <cairn/balance/cluster_builder.hpp>
 #include <cairn/base/event_codes.hpp>
+#include <cairn/config/deletion_settings.hpp>
 #include <cairn/config/status_keys.hpp>
 #include <cairn/controller/controller.hpp>
 #include <cairn/coordinator/group_coordinator.hpp>
@@ -124,12 +125,35 @@ void add_damaged_replicas(Broker& broker, status::Report& report) {
 }
 
 void add_ignored_step(Broker& broker, status::Report& report) {
+  using Kind = log::RetentionClock::Doubt::Kind;
+  constexpr std::array names{"", "backward", "unconfirmed", "ahead", "behind"};
+  constexpr Duration usual_wait_at_startup = std::chrono::seconds(10);
   storage::Environment& environment = broker.partitions.directories().environment();
-  environment.retention_time_ms();  // notices a step since the last check of retention
-  const auto& step = environment.retention_clock.ignored_step();
-  if (!step) return;
-  const Duration left = step->counts_at - environment.clock.now();
-  report.ignored_steps.push_back({step->length.count(), left / std::chrono::milliseconds(1)});
+  const auto doubt = environment.read_retention_clock().doubt;
+  if (!doubt || (doubt->kind == Kind::unconfirmed && doubt->length < usual_wait_at_startup)) return;
+  const Duration left = doubt->ends_at - environment.clock.now();
+  report.ignored_steps.push_back({.step_ms = doubt->length.count(),
+                                  .left_ms = left / std::chrono::milliseconds(1),
+                                  .kind = names[std::to_underlying(doubt->kind)]});
+}
+
+void add_invalid_settings(const metadata::Image& image, BrokerId self, status::Report& report) {
+  const std::string own_name = fmt::format("{}", self);
+  for (const auto& [resource, overrides] : image.configs) {
+    const bool is_topic = resource.type == config::ResourceType::topic;
+    const bool is_broker = resource.type == config::ResourceType::broker;
+    const bool is_own = is_broker && resource.name == own_name;
+    if (!is_topic && !is_own && !(is_broker && resource.name.empty())) continue;
+    const config::Scope scope = is_topic ? config::Scope::topic : config::Scope::broker;
+    for (const auto& [key, value] : *overrides) {
+      if (!config::substitute_for_invalid(scope, key, value)) continue;
+      if (report.invalid_settings.size() >= most_items) return;
+      report.invalid_settings.push_back({.topic = is_topic ? resource.name : "",
+                                         .broker = is_own ? self : no_broker,
+                                         .key = key,
+                                         .value = value.substr(0, History::longest_text)});
+    }
+  }
 }
 
 /// A broker with a stalled disk closes its client connections, so the others report for it.
@@ -199,6 +223,8 @@ void add_log_histories(Broker& broker, const Wanted& wanted, status::Report& rep
     cleanup.partition = partition.id();
     cleanup.has_cleaner = broker.config.cleaner.enable;
     cleanup.check_interval_ms = broker.config.log.retention_check_interval.count();
+    if (partition.records().is_tiered())
+      cleanup.oldest_remote_timestamp = partition::TieredLogs::oldest_remote_timestamp(partition);
     report.cleanups.push_back(std::move(cleanup));
   });
 }
@@ -298,6 +324,8 @@ status::Report report_of_shard(Broker& broker, const Wanted& wanted) {
   const auto image = broker.image();
   if (wanted.node) add_damaged_replicas(broker, report);
   if (wanted.node) add_ignored_step(broker, report);
+  if (wanted.node && broker.share.is_first())
+    add_invalid_settings(*image, broker.node_id(), report);
   if (wanted.node && broker.partitions.tiered_logs() != nullptr)
     broker.partitions.tiered_logs()->describe_node(report);
   if (wanted.node && broker.share.is_first()) add_published_directories(*image, report);
@@ -326,6 +354,8 @@ void omit_forbidden(const Access& access, status::Report& report) {
     return hides(AclResource::topic, event.topic) || hides_group(event) ||
            hides(AclResource::transactional_id, event.transactional_id);
   });
+  std::erase_if(report.invalid_settings,
+                [&](const auto& item) { return hides(AclResource::topic, item.topic); });
   std::erase_if(report.replicas, hides_partition);
   std::erase_if(report.arrivals, hides_partition);
   std::erase_if(report.cleanups, hides_partition);

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/storage/cleaner.hpp>
 #include <cairn/storage/partition_log.hpp>
 
@@ -132,6 +133,10 @@ runtime::Task<bool> Cleaner::clean_one() {
 /// The dirtiest log that is due.
 runtime::Task<Cleaner::Candidate> Cleaner::pick() {
   *last_run_ = environment_.clock.now();
+  // A clock that is behind would write delete horizons that have already passed.
+  const auto doubt = environment_.read_retention_clock().doubt;
+  if (doubt && doubt->kind == log::RetentionClock::Doubt::Kind::unconfirmed && !MUTANT("CLK5"))
+    co_return Candidate();
   const std::size_t gone = std::erase_if(set_aside_, [&](const SetAside& each) {
     const auto log = each.log.lock();
     if (log && each.awaits_repair) return !log->damage().first_corrupt();

@@ -276,9 +276,10 @@ runtime::Task<Result<>> CleaningRun::clean_groups(log::CleaningRange range) {
                           {.segment_bytes = log_options.roll.segment_bytes,
                            .segment_index_bytes = log_options.roll.segment_index_bytes,
                            .index_interval_bytes = log_options.index_interval_bytes});
-  // Deadlines expire by the retention clock. New ones must also be late enough for the wall clock.
-  const std::int64_t now_ms = environment_.retention_time_ms();
-  const std::int64_t step = std::max<std::int64_t>(environment_.now_ms() - now_ms, 0);
+  // Delete horizons expire by the earliest possible time, and new ones count from the latest.
+  const log::RetentionClock::Reading time = environment_.read_retention_clock();
+  const std::int64_t now_ms = to_timestamp(time.expiry);
+  const std::int64_t step = (time.stamp - time.expiry).count();
   const std::int64_t delay = std::min(log_options.cleaning.delete_retention_ms, INT64_MAX - step);
   log::BatchFilter filter(*map_,
                           {.clean_end = report_.to,

@@ -52,7 +52,7 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_leader(LeaderAppend appe
   } else if (append.admission.origin == record::Origin::client) {
     record::ProduceRules rules = options().rules;
     rules.produce_version = append.produce_version;
-    rules.now_ms = environment_.now_ms();
+    rules.now_ms = stamps_append_time(rules) ? environment_.stamp_time_ms() : environment_.now_ms();
     CO_TRY(const record::BatchView batch, record::validate_header(append.batches, rules));
     record::Produced produced{.batch = batch};
     if (batch.is_compressed()) {

@@ -31,7 +31,7 @@ runtime::Task<Result<>> LogFiles::rebuild(log::ProducerState& producers, Offset 
     CO_TRY(co_await tail.read(std::move(before), at));
     const Producers known = recall.take_entries();
     producers.clear(at);
-    producers.load(known, at, environment_.now_ms());
+    producers.load(known, at, environment_.retention_time_ms());
     co_return co_await replay(producers, at, end);
   }
   const Offset start = segments_.front()->base_offset;

@@ -167,7 +167,7 @@ runtime::Task<Result<>> PartitionLog::Truncation::restart_at(Offset offset) {
   log_.files_.remote() = {.start = earlier_.start < offset ? earlier_.start : no_offset};
   log_.producers_.clear(offset);
   if (!earlier_.producers.empty())
-    log_.producers_.load(earlier_.producers, offset, log_.environment_.now_ms());
+    log_.producers_.load(earlier_.producers, offset, log_.environment_.retention_time_ms());
   log_.producers_.on_log_start(offset);
   log_.log_start_ = log_.log_end_ = log_.high_watermark_ = offset;
   log_.recovery_point_.set_flushed(offset);

@@ -126,7 +126,9 @@ bool PartitionLog::start_is_named() const {
 
 bool PartitionLog::flush_of_old_segments_due() const { return flushed() < active().base_offset; }
 
-std::size_t PartitionLog::expire_producers() { return producers_.expire(environment_.now_ms()); }
+std::size_t PartitionLog::expire_producers() {
+  return producers_.expire(environment_.retention_time_ms());
+}
 
 // ---- flush ----
 

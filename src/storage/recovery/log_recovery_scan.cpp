@@ -65,7 +65,7 @@ runtime::Task<Result<>> LogRecovery::pass_segment_start(Offset base) {
   if (files_.snapshots().has(base) && !MUTANT("L33-snapshot")) {
     CO_TRY(const auto entries, co_await files_.snapshots().read(files_.directory(), base));
     if (entries) {
-      found_.producers.load(*entries, base, environment_.now_ms());
+      found_.producers.load(*entries, base, environment_.retention_time_ms());
       // Decided, it says. Where the cleaner took a marker, the scan took the next one for it, and
       // would hold back the last stable offset from there on.
       found_.producers.on_high_watermark(base);

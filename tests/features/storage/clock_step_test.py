@@ -1,33 +1,44 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Retention after a step of a running node's wall clock, and what the diagnosis says about it."""
+"""Retention on a node whose wall clock is wrong, and what the diagnosis says about it."""
 import json
 import os
 import struct
+import time
 
 import pytest
 
 from cairn_process import BUILD
+from clusters import temporary_cluster
+from command_line import Cli
 from findings import ALONE, LONG_TIMEOUT, Operator, repeating
+from resizing import new_node
 from small_disks import cluster_on_small_disks
 from waiting import WAIT_SECONDS, wait_until
 
 QUICK_RETENTION = {"log.retention.check.interval.ms": 200, "log.initial.task.delay.ms": 200, "log.segment.delete.delay.ms": 100}
 A_DAY = 86_400
+A_MONTH = 30 * A_DAY
 
 pytestmark = pytest.mark.cluster(start=False, **ALONE, **QUICK_RETENTION)
 
 
-def start_with_clock(node):
+def spawn_with_clock(node, seconds_ahead=0):
     """Returns a function that sets the node's clock to so many seconds ahead of the true time."""
     node.directory.mkdir(parents=True, exist_ok=True)
     skew = node.directory / "skew"
-    skew.write_bytes(bytes(8))
-    node.start(environment={"LD_PRELOAD": str(BUILD / "tests/libcairn_clock_shim.so"), "CAIRN_CLOCK_SKEW": str(skew),
+    skew.write_bytes(struct.pack("=q", seconds_ahead))
+    node.spawn(environment={"LD_PRELOAD": str(BUILD / "tests/libcairn_clock_shim.so"), "CAIRN_CLOCK_SKEW": str(skew),
                             "ASAN_OPTIONS": "verify_asan_link_order=0:" + os.environ.get("ASAN_OPTIONS", "")})
 
     def set_clock(seconds):
         with open(skew, "r+b") as file:
             file.write(struct.pack("=q", seconds))
+    return set_clock
+
+
+def start_with_clock(node, seconds_ahead=0):
+    set_clock = spawn_with_clock(node, seconds_ahead)
+    node.await_ready()
     return set_clock
 
 
@@ -62,6 +73,101 @@ def test_an_ignored_step_is_explained_until_a_restart(node):
     node.stop()
     node.start()
     operator.expect_cleared("")
+
+
+def await_retention_check(cli, node, topic):
+    """Returns when the node has deleted a segment of a new topic by time."""
+    cli("topic", "create", topic, "-c", "retention.ms=1", "-c", "message.timestamp.type=LogAppendTime")
+    cli("produce", topic, stdin="record\n")
+    wait_until(lambda: f"retention deleted segments: partition={topic}-0" in node.log.read_text(), "a check of retention")
+
+
+@pytest.mark.cluster(size=3, cairn_data_shards=1, default_replication_factor=3, offsets_retention_check_interval_ms=200,
+                     offsets_topic_replication_factor=3, offsets_topic_num_partitions=3)
+def test_a_broker_that_starts_a_month_ahead_expires_nothing(cluster, cli):
+    cluster.start()
+    wrong, operator = cluster.nodes[0], Operator(cluster.bootstrap, *LONG_TIMEOUT)
+    groups = ("a", "b", "c")  # one for each coordinator
+    cli("topic", "create", "t", "--partitions", 3)
+    for partition in range(3):
+        cli("produce", "t", "--partition", partition, stdin="record\n")
+    for group in groups:
+        cli("consume", "t", "--group", group, "--offset", "beginning", "--exit")
+    wrong.stop()
+    set_clock = start_with_clock(wrong, A_MONTH)
+
+    def leads():
+        cli.attempt("cluster", "elect", "preferred", "--all")
+        return all(1 in [one["leader"] for one in cli.json("topic", "describe", topic)[0]["partitions"]]
+                   for topic in ("t", "__consumer_offsets"))
+    wait_until(leads, "the leadership of the broker with the wrong clock")
+    operator.await_diagnosis("broker 1", lambda found: any(one["code"] == "retention_clock_unconfirmed" for one in found), "a finding")
+    await_retention_check(cli, wrong, "fleeting")
+    assert cli("consume", "t", "--exit") == "record\n" * 3
+    assert all(first_segment(node, "t").exists() for node in cluster.nodes)
+    for group in groups:
+        assert cli("consume", "t", "--group", group, "--offset", "beginning", "--exit") == ""
+    set_clock(0)
+    operator.await_diagnosis("", lambda found: not any(one["code"].startswith("retention_clock") for one in found), "no finding")
+
+
+def test_a_broker_that_starts_without_the_others_waits_for_their_clocks(cluster, node, cli):
+    other = new_node(cluster)
+    cluster.start()
+    cli("topic", "create", "t", "--replication-factor", 2)
+    cli("produce", "t", stdin="record\n")
+    other.stop()
+    node.stop()
+    start_with_clock(node, A_MONTH)
+    operator = Operator(node.bootstrap, *LONG_TIMEOUT, ignores=lambda finding: not finding["code"].startswith("retention_clock"))
+    operator.expect("", "retention_clock_unconfirmed", "start or reconnect another broker")
+    assert first_segment(node, "t").exists()
+    other.start()
+    operator.expect("", "retention_clock_unconfirmed", "ahead of those of other brokers")
+    assert operator("consume", "t", "--exit") == "record\n"
+
+
+@pytest.mark.parametrize("size", [1, 3])
+def test_a_cluster_that_was_down_for_a_month_applies_its_retention(size):
+    with temporary_cluster(size, **QUICK_RETENTION) as cluster:
+        cli = Cli(cluster.bootstrap)
+        cli("topic", "create", "t", "--replication-factor", size)
+        cli("produce", "t", stdin="record\n")
+        wait_until(lambda: all(first_segment(node, "t").exists() for node in cluster.nodes), "all replicas")
+        cluster.kill()
+        for node in cluster.nodes:
+            spawn_with_clock(node, A_MONTH)
+        for node in cluster.nodes:
+            node.await_ready()
+        wait_until(lambda: not any(first_segment(node, "t").exists() for node in cluster.nodes), "the expiry of the record")
+
+
+@pytest.mark.cluster(cairn_data_shards=1, log_cleaner_backoff_ms=100)
+def test_data_from_a_brief_backward_step_keeps_its_retention(node, cli):
+    set_clock = start_with_clock(node)
+    stamped = ("-c", "message.timestamp.type=LogAppendTime")
+    cli("topic", "create", "t", *stamped)
+    cli("topic", "create", "keys", *stamped, "-c", "cleanup.policy=compact", "-c", "segment.ms=1", "-c", "min.cleanable.dirty.ratio=0")
+    operator = Operator(node.bootstrap, *LONG_TIMEOUT)
+
+    def keys():
+        return [json.loads(line)["key"] for line in cli("consume", "keys", "--exit", "--json").splitlines()]
+
+    def compact(key, last):
+        """Writes a record and then `last` with the same key, and waits until compaction has removed the first."""
+        for record in ({"key": key, "value": "old"}, {"key": key, "value": last}, {"key": "roll", "value": "."}):
+            time.sleep(0.01)  # exceeds segment.ms
+            cli("produce", "keys", "--json", stdin=json.dumps(record) + "\n")
+        wait_until(lambda: keys().count(key) <= 1, "a compaction")
+    set_clock(-A_MONTH)
+    operator.expect("", "retention_clock_step", "backward step")
+    cli("produce", "t", stdin="record\n")
+    compact("deleted", None)
+    set_clock(0)
+    compact("other", "new")
+    await_retention_check(cli, node, "fleeting")
+    assert "deleted" in keys()
+    assert cli("consume", "t", "--exit") == "record\n"
 
 
 @pytest.mark.staged

@@ -6,6 +6,7 @@ import time
 import pytest
 from tiered_topics import LAST_UPLOADED, LOCAL_START, TieredTopic, use_store
 
+from findings import LONG_TIMEOUT, Operator
 from node_metrics import metric
 from resizing import QUICK, await_rest, new_node
 from waiting import wait_for_records
@@ -28,6 +29,15 @@ def test_the_copy_quota_holds_uploads_back_until_it_is_raised(s3, cluster, cli):
     assert len(s3.keys(".log")) <= 1 and topic.offset(LOCAL_START) <= 100
     set_quota(cli, "copy", UNLIMITED)
     topic.await_offset(LOCAL_START, 400)
+
+
+def test_a_future_timestamp_that_blocks_remote_retention_is_explained(s3, cluster, cli):
+    use_store(cluster, s3.url)
+    topic = TieredTopic(cluster, cli, "retention.ms=1000")
+    topic.write(10, timestamp=int(time.time() + 1800) * 1000)
+    topic.write(240)
+    topic.await_offset(LOCAL_START, 200)
+    Operator(cluster.bootstrap, *LONG_TIMEOUT).expect("topic t", "retention_future_timestamps", "oldest remote segment")
 
 
 def test_the_fetch_quota_gives_remote_reads_no_records_and_no_error(s3, cluster, node, cli):

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include <cairn/base/version.hpp>
+#include <cairn/protocol/clock_tag.hpp>
 
 #include "data_stage.hpp"
 #include "handlers/security/security_configs.hpp"
@@ -32,6 +33,29 @@ struct Extensions : testing::DataStage {
     return texts;
   }
 };
+
+TEST_F(Extensions, a_clock_is_a_big_endian_time_in_tag_10000) {
+  protocol::UnknownTags tags, expected;
+  EXPECT_EQ(protocol::clock_of(tags), std::nullopt);
+  Bytes data(8);
+  data[6] = std::byte{1};
+  expected.push_back({10000, data});
+  protocol::set_clock(tags, from_timestamp(256));
+  EXPECT_EQ(tags, expected);
+  EXPECT_EQ(protocol::clock_of(tags), from_timestamp(256));
+}
+
+TEST_F(Extensions, invalid_deletion_settings_are_items_of_the_node) {
+  auto image = std::make_shared<metadata::Image>(node.metadata().image);
+  const config::Overrides overrides{{"retention.bytes", "1"}, {"retention.ms", "7d"}};
+  image->configs.set({config::ResourceType::topic, "orders"},
+                     std::make_shared<const config::Overrides>(overrides));
+  broker->publish(image, broker->effective_config());
+  const std::vector<std::string> keys{"cairn.status.node"};
+  EXPECT_THAT(texts_of(describe_status(*broker, context, keys)),
+              ::testing::Contains(::testing::EndsWith(
+                  R"("topic":"orders","broker":-1,"key":"retention.ms","value":"7d"})")));
+}
 
 TEST_F(Extensions, a_status_key_returns_numbered_entries) {
   const std::vector<std::string> keys{"cairn.status.version"};

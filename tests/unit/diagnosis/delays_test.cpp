@@ -92,6 +92,48 @@ TEST_F(Delays, an_ignored_step_explains_the_topics_of_its_broker) {
   EXPECT_THAT(findings("broker", "1"), IsEmpty());
 }
 
+TEST_F(Delays, a_clock_in_doubt_has_the_remedy_of_its_cause) {
+  const auto expect = [this](std::string kind, Code code, std::string_view remedy) {
+    report(2).ignored_steps = {{.step_ms = 86'400'000, .left_ms = 1'000, .kind = std::move(kind)}};
+    EXPECT_THAT(first("topic", "orders", code, remedy).later, Not(IsEmpty()));
+  };
+  expect("backward", Code::retention_clock_step, "restart the node");
+  expect("unconfirmed", Code::retention_clock_unconfirmed, "start or reconnect another broker");
+  expect("ahead", Code::retention_clock_unconfirmed, "synchronize the clocks");
+  expect("behind", Code::retention_clock_unconfirmed, "behind those of other brokers");
+}
+
+TEST_F(Delays, an_invalid_setting_has_the_command_that_corrects_it) {
+  const auto correction_of = [this](const status::InvalidSetting& setting) {
+    report(1).invalid_settings = report(2).invalid_settings = {setting};
+    EXPECT_EQ(findings().size(), 1U);
+    return first("topic", "orders", Code::retention_setting_invalid, "deletes no records")
+        .later.at(0)
+        .command;
+  };
+  EXPECT_EQ(correction_of({.topic = "orders", .key = "retention.ms", .value = "7d"}),
+            "cairn config set topic orders retention.ms=VALUE");
+  EXPECT_EQ(correction_of({.key = "log.retention.ms", .value = "7d"}),
+            "cairn config set broker default log.retention.ms=VALUE");
+  EXPECT_EQ(correction_of({.broker = BrokerId(2), .key = "log.retention.ms", .value = "7d"}),
+            "cairn config set broker 2 log.retention.ms=VALUE");
+}
+
+TEST_F(Delays, a_future_timestamp_in_remote_storage_explains_its_topic) {
+  facts.topic_settings["orders"]["retention.ms"] = "1000";
+  report(2).cleanups = {{.partition = orders(1),
+                         .deletes = true,
+                         .is_tiered = true,
+                         .retention_ms = 1'000,
+                         .oldest_remote_timestamp = now_ms}};
+  EXPECT_THAT(findings("topic", "orders"), IsEmpty());
+  report(2).cleanups.front().oldest_remote_timestamp = now_ms + 1'800'000;
+  ASSERT_EQ(findings("topic", "orders").size(), 1U);
+  EXPECT_EQ(findings("topic", "orders").front().code, Code::retention_future_timestamps);
+  facts.topic_settings["orders"]["retention.ms"] = "-1";
+  EXPECT_THAT(findings("topic", "orders"), IsEmpty());
+}
+
 TEST_F(Delays, tombstones_that_wait_for_a_replica_have_a_note) {
   partition(0).isr = ids({1, 2});
   EXPECT_THAT(notes("cluster", ""), IsEmpty());

@@ -200,6 +200,17 @@ TEST(OffsetExpiry, of_a_simple_group_counts_from_each_commit) {
   EXPECT_EQ(world.offset("g", "new"), 2);
 }
 
+TEST(OffsetExpiry, ignores_a_wall_clock_that_is_in_doubt_CLK6) {
+  World world;
+  world.commit("g", {.topic = "t", .offset = 1});
+  world.now.expiry_limit = world.now.wall;
+  world.advance(week + sweep);
+  EXPECT_EQ(world.offset("g", "t"), 1);
+  world.now.expiry_limit = WallTime::max();
+  world.advance(sweep);
+  EXPECT_EQ(world.offset("g", "t"), -1);
+}
+
 TEST(OffsetExpiry, of_an_empty_group_counts_from_when_it_became_empty) {
   World world;
   const auto id = world.stable_group("g", {.session = 30min});

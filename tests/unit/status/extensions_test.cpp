@@ -49,6 +49,11 @@ TEST(Extensions, status_items_of_a_node_are_json) {
               R"("max_connections_per_ip":11})");
   expect_item(&Report::ignored_steps, {.step_ms = 2, .left_ms = 3},
               R"({"type":"ignored_step","step_ms":2,"left_ms":3})");
+  expect_item(&Report::ignored_steps, {.step_ms = 2, .left_ms = 3, .kind = "a"},
+              R"({"type":"ignored_step","step_ms":2,"left_ms":3,"kind":"a"})");
+  expect_item(&Report::invalid_settings,
+              {.topic = "a", .broker = BrokerId(2), .key = "b", .value = "c"},
+              R"({"type":"invalid_setting","topic":"a","broker":2,"key":"b","value":"c"})");
   expect_item(&Report::foreign_voters, {.id = BrokerId(2)}, R"({"type":"foreign_voter","id":2})");
   expect_item(&Report::certificates, {.subject = "a", .expires = 2, .valid_from = 1},
               R"({"type":"certificate","subject":"a","expires":2,"valid_from":1})");
@@ -214,7 +219,8 @@ TEST(Extensions, status_items_of_cleanups_are_json) {
                .active_size = 20,
                .active_first_timestamp = 21,
                .clean_bytes = 22,
-               .dirty_bytes = 23},
+               .dirty_bytes = 23,
+               .oldest_remote_timestamp = 24},
               R"({"type":"cleanup","topic":"t","partition":1,"deleted_at":2,"deleted_segments":3,)"
               R"("deleted_bytes":4,"deleted_for":"a","compacted_at":5,"records_before":6,)"
               R"("records_after":7,"deletes":true,"compacts":true,"is_tiered":true,)"
@@ -222,7 +228,8 @@ TEST(Extensions, status_items_of_cleanups_are_json) {
               R"("segment_ms":11,"segment_bytes":12,"min_compaction_lag_ms":13,)"
               R"("min_dirty_ratio":14.5,"size":15,"segments":16,"oldest_size":17,)"
               R"("oldest_first_timestamp":18,"oldest_largest_timestamp":19,"active_size":20,)"
-              R"("active_first_timestamp":21,"clean_bytes":22,"dirty_bytes":23})");
+              R"("active_first_timestamp":21,"clean_bytes":22,"dirty_bytes":23,)"
+              R"("oldest_remote_timestamp":24})");
 }
 
 TEST(Extensions, status_items_of_groups_are_json) {

@@ -350,6 +350,16 @@ TEST(Cleaner, forgets_a_clean_point_behind_the_end_that_a_start_finds) {
   }
 }
 
+TEST(Cleaner, waits_until_the_time_is_confirmed_CLK5) {
+  Cluster cluster;
+  fill(cluster.stage, cluster.log("one"));
+  Environment& environment = cluster.stage.environment();
+  environment.retention_clock.await_other_clocks(environment.clock.now());
+  EXPECT_FALSE(cluster.clean_one());
+  environment.compare_clocks({environment.clock.wall()});
+  EXPECT_TRUE(cluster.clean_one());
+}
+
 TEST(Cleaner, takes_the_dirtiest_log_first) {
   Cluster cluster;
   const auto first = cluster.log("first"), second = cluster.log("second");

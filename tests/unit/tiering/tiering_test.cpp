@@ -154,6 +154,15 @@ TEST_F(RemoteSegments, that_reuse_deleted_offsets_after_an_unclean_election_hold
   EXPECT_EQ(proven_start(catalog, replica), Offset(14));
 }
 
+TEST_F(RemoteSegments, show_the_timestamp_at_which_retention_stops) {
+  const log::RetentionLimits limits{.retention_ms = 1, .retention_bytes = -1};
+  add(0, 10);
+  add(10, 20);
+  add(20, 30);
+  EXPECT_EQ(next_log_start(catalog, replica, {}, limits, 15).timestamp, 20);
+  EXPECT_EQ(next_log_start(catalog, replica, {}, limits, 99).timestamp, no_timestamp);
+}
+
 TEST_F(RemoteSegments, that_are_not_listed_move_no_log_start) {
   const log::RetentionLimits expire_all{.retention_ms = 1, .retention_bytes = 1};
   EXPECT_EQ(next_log_start(catalog, replica, {}, expire_all, 1'000).offset, Offset(0));

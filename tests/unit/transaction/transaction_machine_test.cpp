@@ -365,6 +365,14 @@ TEST(TransactionExpiry, deletes_idle_ids_C35_P4) {
   EXPECT_NE(world.take_over(producer).producer.id, producer.id);
 }
 
+TEST(TransactionExpiry, ignores_a_wall_clock_that_is_in_doubt_CLK7) {
+  World world;
+  world.take_over();
+  world.now.expiry_limit = world.now.wall;
+  world.advance(std::chrono::days(7) + 1h);
+  EXPECT_FALSE(world.machine.transactions().empty());
+}
+
 TEST(TransactionExpiry, goes_on_past_an_id_whose_first_record_was_refused_C22) {
   World world;
   world.log.emplace_back().records.push_back(to_record("idle", {.updated = 0}, 2));
