@@ -77,7 +77,7 @@ def test_an_ignored_step_is_explained_until_a_restart(node):
 
 def await_retention_check(cli, node, topic):
     """Returns when the node has deleted a segment of a new topic by time."""
-    cli("topic", "create", topic, "-c", "retention.ms=1", "-c", "message.timestamp.type=LogAppendTime")
+    cli("topic", "create", topic, "-c", "retention.ms=1")
     cli("produce", topic, stdin="record\n")
     wait_until(lambda: f"retention deleted segments: partition={topic}-0" in node.log.read_text(), "a check of retention")
 
