@@ -59,17 +59,25 @@ void examine_voter_count(Examination& exam) {
             .next_command = "cairn cluster quorum"});
 }
 
-void examine_strays(Examination& exam, BrokerId id, const status::Node& node) {
-  if (node.strays == 0) return;
+void examine_strays(Examination& exam, BrokerId id, const status::Report& report) {
+  constexpr std::size_t most_named = 10;
+  if (report.node() == nullptr || report.node()->strays == 0) return;
+  const status::Node& node = *report.node();
+  std::vector<std::string> evidence{"one of them is " + node.first_stray};
+  for (const status::Stray& stray : report.strays) {
+    if (stray.path != node.first_stray && evidence.size() < most_named)
+      evidence.push_back("another is " + stray.path);
+  }
   exam.add({.code = Code::stray_replicas,
             .subject = broker_subject(id),
             .summary = fmt::format("broker {} keeps {} that the metadata does not assign to it", id,
                                    counted(node.strays, "replica")),
-            .cause = fmt::format("a stray is deleted once its partition is in sync elsewhere, and "
-                                 "the leader has its whole log; otherwise it may be the only copy "
-                                 "of records, and stays until you run `rm -r {}` on that broker",
-                                 shell_word(node.first_stray)),
-            .evidence = {"one of them is " + node.first_stray},
+            .cause = fmt::format(
+                "a stray is deleted once all replicas of its partition are in sync, "
+                "intact and proven to have its whole log; otherwise it may be the only copy "
+                "of records, and stays until you run `rm -r {}` on that broker",
+                shell_word(node.first_stray)),
+            .evidence = std::move(evidence),
             .next_command = "cairn log dump " + shell_word(node.first_stray)});
 }
 
@@ -79,9 +87,7 @@ void examine_redundancy(Examination& exam) {
   examine_rack_spread(exam);
   examine_missing_racks(exam);
   examine_voter_count(exam);
-  for (const auto& [id, broker] : exam.facts.brokers) {
-    if (const status::Node* const node = broker.report.node()) examine_strays(exam, id, *node);
-  }
+  for (const auto& [id, broker] : exam.facts.brokers) examine_strays(exam, id, broker.report);
 }
 
 }  // namespace cairn::diagnosis

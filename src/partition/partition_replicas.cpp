@@ -274,8 +274,8 @@ Task<Result<>> Partition::cut_as_follower(Epoch epoch, Offset to, Offset leader_
     CO_TRY(co_await storage::verify_batches(*log_, to, 1));
     CO_TRY(check_follower(epoch));
   }
-  if (std::max(to, log_->log_start()) < log_->high_watermark() && replication_ != nullptr) {
-    co_await replication_->save_committed(*this, to);
+  if (std::max(to, log_->log_start()) < log_->log_end() && replication_ != nullptr) {
+    co_await replication_->save_if_committed(*this, to);
     CO_TRY(check_follower(epoch));
   }
   if (to < log_->log_end()) {

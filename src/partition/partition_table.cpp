@@ -29,6 +29,7 @@ void PartitionTable::connect(runtime::Network& network, ControllerChannel& contr
   replication_ = std::make_unique<Replication>(shard_, network, controller, static_config_,
                                                std::move(throttles));
   replication_->fetchers().save_log_starts_with([this] { return directories_.write_log_starts(); });
+  replication_->open_history(directories_.environment(), directories_.metadata_path());
   replication_->fetchers().watch(directories_.directory_failed());
 }
 
@@ -84,7 +85,7 @@ Task<> PartitionTable::adopt_recovered(storage::LogKey key) {
     const metadata::Partition* state = topic ? topic->partition(key.partition) : nullptr;
     if (state) {
       const Effective wanted = effective(*image, topic->name);
-      co_await apply_partition(*topic, key.partition, *state, wanted);
+      co_await apply_partition(*topic, key.partition, nullptr, *state, wanted);
     }
   }
   end_change();
@@ -145,7 +146,7 @@ Task<> PartitionTable::apply_changes(std::shared_ptr<const metadata::Image> imag
     for (const auto& [topic, index] : ordered) {
       if (const auto partition = find(topic, index)) replication_->handovers().consider(partition);
     }
-    replication_->strays().review(image, directories_.environment());
+    replication_->review_strays(directories_.environment());
   }
   // Its leaderships have gone with this image: whoever waits hears who has them.
   if (!image->is_active(static_config_.node_id)) produce_gate_.open();
@@ -221,12 +222,13 @@ Task<> PartitionTable::apply_topic(const metadata::Image& image,
     const metadata::Partition* before = change.before ? change.before->partition(index) : nullptr;
     const bool is_settled = !local.broken[i] && !wanted.is_withheld;
     if (now == nullptr || (before != nullptr && *before == *now && is_settled)) continue;
-    co_await apply_partition(topic, index, *now, wanted);
+    co_await apply_partition(topic, index, before, *now, wanted);
   }
   if (change.config_changed) reconfigure(image, topic);
 }
 
 Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIndex index,
+                                       const metadata::Partition* before,
                                        const metadata::Partition& state, const Effective& wanted) {
   Topic& local = topics_[topic.id];
   const auto i = static_cast<std::size_t>(index.value());
@@ -235,7 +237,7 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
     const auto agreed_in =
         local.partitions[i] ? local.partitions[i]->last_agreed_epoch() : std::nullopt;
     co_await remove_partition(local, topic.id, i, Gone::elsewhere,
-                              removal_of_replica(agreed_in, state.leader_epoch, origin_));
+                              removal_of_replica(self, before, state, agreed_in, origin_));
     co_await directories_.forget_removed();
     co_return;
   }

@@ -46,11 +46,20 @@ storage::Removal removal_of_topic(ImageOrigin origin) {
   return is_ordered ? storage::Removal::topic_deleted : storage::Removal::unproven;
 }
 
+/// Only a new copy has just read and verified the whole log. Without one, as after a cancellation
+/// or a decrease of the replication factor, the remaining replicas may be behind or corrupt.
 /// The removal itself raises the leader epoch by one. Any other election may have been unclean.
-storage::Removal removal_of_replica(std::optional<Epoch> agreed_in, Epoch removed_in,
-                                    ImageOrigin origin) {
+storage::Removal removal_of_replica(BrokerId self, const metadata::Partition* before,
+                                    const metadata::Partition& after,
+                                    std::optional<Epoch> agreed_in, ImageOrigin origin) {
+  if (before == nullptr) return storage::Removal::unproven;
+  const auto is_added = [before](BrokerId id) {
+    return !before->has_replica(id) || std::ranges::count(before->adding_replicas, id) > 0;
+  };
+  const bool was_copied = !is_added(self) && std::ranges::any_of(after.isr, is_added);
+  if (!was_copied && !MUTANT("STRAY3")) return storage::Removal::unproven;
   if (origin == ImageOrigin::snapshot && !MUTANT("X2")) return storage::Removal::unproven;
-  const bool is_current = agreed_in && removed_in.value() <= agreed_in->value() + 1;
+  const bool is_current = agreed_in && after.leader_epoch.value() <= agreed_in->value() + 1;
   return is_current || MUTANT("K4") ? storage::Removal::reassigned : storage::Removal::unproven;
 }
 

@@ -12,16 +12,22 @@ constexpr std::chrono::milliseconds sample_interval(5'000);
 constexpr std::size_t kept_samples = 180;
 
 struct StorageCondition {
-  std::size_t recovering = 0, uncleanable = 0;
+  std::size_t recovering = 0, uncleanable = 0, stray_count = 0;
   std::vector<std::string> full_directories, strays;
 };
 
 StorageCondition condition_of(DataSide& side) {
   StorageCondition condition{.recovering = side.directories.recovering_count(),
                              .uncleanable = side.directories.cleaner().uncleanable_count(),
+                             .stray_count = side.environment.strays.size(),
                              .full_directories = side.directories.full_paths(),
                              .strays = {}};
-  for (const auto& [path, partition] : side.environment.strays) condition.strays.push_back(path);
+  constexpr int most_per_directory = 10;
+  std::map<std::string, int> listed;
+  for (const auto& [path, partition] : side.environment.strays) {
+    if (++listed[runtime::parent_directory(path)] <= most_per_directory)
+      condition.strays.push_back(path);
+  }
   return condition;
 }
 
@@ -147,7 +153,8 @@ runtime::Task<> Vitals::describe(status::Report& report) {
   for (const StorageCondition& condition : conditions) {
     node.recovering_logs += static_cast<std::int64_t>(condition.recovering);
     node.uncleanable_logs += static_cast<std::int64_t>(condition.uncleanable);
-    node.strays += std::ssize(condition.strays);
+    node.strays += static_cast<std::int64_t>(condition.stray_count);
+    for (const std::string& path : condition.strays) report.strays.push_back({path});
     if (!condition.strays.empty()) node.first_stray = condition.strays.front();
     for (const std::string& path : condition.full_directories)
       report.full_directories.push_back({path});

@@ -25,6 +25,7 @@ void fields(Is<Node> auto& node, auto& field) {
   field("max_connections", node.max_connections);
   field("max_connections_per_ip", node.max_connections_per_ip);
 }
+void fields(Is<Stray> auto& stray, auto& field) { field("path", stray.path); }
 void fields(Is<FullDirectory> auto& directory, auto& field) { field("path", directory.path); }
 void fields(Is<Directory> auto& one, auto& field) {
   field("broker", one.broker)("id", one.id)("path", one.path)("state", one.state);
@@ -147,6 +148,7 @@ void fields(Is<TieredPartition> auto& one, auto& field) {
 
 void lists(Is<Report> auto& report, auto list) {
   list("node", report.nodes);
+  list("stray", report.strays);
   list("full_directory", report.full_directories);
   list("directory", report.directories);
   list("published_directory", report.published_directories);

@@ -4,8 +4,10 @@
 // Restored or rescued metadata may name replicas that lack the records. Pure.
 #pragma once
 
+#include <optional>
 #include <span>
 
+#include <cairn/log/elections.hpp>
 #include <cairn/log/epoch_cache.hpp>
 
 namespace cairn::log {
@@ -26,7 +28,37 @@ struct StrayLog {
   EpochEnd end = {};  // of `records`: the last batch's epoch, and the log end offset
 };
 
-/// `in_sync` has each in-sync replica's end of the stray's last epoch; no_epoch if it has none.
-bool is_stray_covered(const StrayLog& stray, std::span<const EpochEnd> in_sync);
+/// What one in-sync replica has shown.
+struct ReplicaEvidence {
+  EpochEnd epoch_end = {};  // of the stray's last epoch; no_epoch if the replica has none
+  Offset log_start = no_offset;
+  /// Its batch with the stray's last offset, or else the next one: the epoch and the base offset.
+  std::optional<EpochEntry> batch = {};
+  std::optional<Offset> first_corrupt = {};
+
+  /// One leader wrote both that batch and the stray's last, so the logs agree up to there.
+  bool confirms(const StrayLog& stray) const { return batch && batch->epoch == stray.end.epoch; }
+};
+
+/// It matters only once compaction or deletion has removed the stray's last offset elsewhere.
+struct StrayPast {
+  Elections elections = Elections::unknown;  // after the stray's last epoch
+  bool has_expired = false;                  // all its records are older than retention.ms
+};
+
+enum class StrayVerdict : std::uint8_t {
+  // The stray may be deleted.
+  covered,
+  superseded,  // the replicas had its committed records, and have removed the last ones
+  expired,
+  // It stays.
+  differs,
+  replica_corrupt,
+  unclean_election,
+  unknown_elections,
+};
+
+StrayVerdict judge_stray(const StrayLog& stray, std::span<const ReplicaEvidence> in_sync,
+                         const StrayPast& past);
 
 }  // namespace cairn::log

@@ -144,6 +144,7 @@ class PartitionTable {
   runtime::Task<> remove_topic(const metadata::Topic& topic);
   runtime::Task<> apply_topic(const metadata::Image& image, const metadata::TopicChange& change);
   runtime::Task<> apply_partition(const metadata::Topic& topic, PartitionIndex index,
+                                  const metadata::Partition* before,
                                   const metadata::Partition& state, const Effective& wanted);
   void admit(const std::shared_ptr<Partition>& partition);
   runtime::Task<> note_evidence(std::shared_ptr<Partition> partition,

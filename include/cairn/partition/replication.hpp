@@ -33,6 +33,10 @@ class Replication {
 
   /// Before the partitions apply it.
   void adopt(std::shared_ptr<const metadata::Image> image);
+  /// Until then, all past elections are unknown, and no stray is deleted.
+  void open_history(storage::Environment& environment, const std::string& metadata_path);
+  /// After the partitions have applied the image.
+  void review_strays(storage::Environment& environment);
   /// The throttled rates and the number of fetchers from now on.
   void configure(const config::ReplicaConfig& config);
   runtime::Task<> stop();
@@ -44,7 +48,6 @@ class Replication {
   CompactedCopies& compacted_copies() { return compacted_copies_; }
   LogReporter& log_reporter() { return log_reporter_; }
   Repairs& repairs() { return repairs_; }
-  StraySweeper& strays() { return strays_; }
   /// Of what is sent to followers of throttled replicas.
   runtime::SharedRate& leader_throttle() { return throttles_->leader; }
   MoveThrottle& move_throttle() { return move_throttle_; }
@@ -60,13 +63,15 @@ class Replication {
   bool excludes(const Partition& partition, BrokerId follower) const;
   /// Asks the controller to let an intact replica lead, and to remove this one from the ISR.
   runtime::Task<Result<>> request_removal(const Partition& partition);
-  /// Before a follower truncates below its high watermark: saves the records, and reports that.
-  runtime::Task<> save_committed(Partition& partition, Offset from);
+  /// Before a follower truncates: saves the records unless they are known to be uncommitted, and
+  /// reports that.
+  runtime::Task<> save_if_committed(Partition& partition, Offset from);
 
  private:
   const metadata::Partition* state_of(const replication::ReplicaKey& key) const {
     return image_->partition(key.topic, key.partition);
   }
+  runtime::Task<log::Elections> elections_since(const Partition& partition, Offset first);
   // replica_rebuild.cpp
   runtime::Task<Result<>> rebuild(std::shared_ptr<Partition> partition, Offset from);
   runtime::Task<Result<>> leave_isr(const Partition& partition);
@@ -84,6 +89,7 @@ class Replication {
   CompactedCopies compacted_copies_{self_};
   LogReporter log_reporter_;
   Repairs repairs_;
+  std::optional<storage::MetadataHistory> history_;
   StraySweeper strays_;
   Counter& committed_truncations_;
   runtime::Event adopted_;

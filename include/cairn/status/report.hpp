@@ -32,6 +32,12 @@ struct Node {
   std::string first_stray = {};  // its directory
 };
 
+/// A directory that the broker keeps but does not serve. Each shard lists at most ten for each log
+/// directory.
+struct Stray {
+  std::string path = {};
+};
+
 /// A log directory that rejects produce requests for lack of space.
 struct FullDirectory {
   std::string path = {};
@@ -216,6 +222,7 @@ struct TieredPartition {
 
 struct Report {
   std::vector<Node> nodes;  // at most one
+  std::vector<Stray> strays;
   std::vector<FullDirectory> full_directories;
   std::vector<Directory> directories;            // of this node
   std::vector<Directory> published_directories;  // the unhealthy ones of all brokers

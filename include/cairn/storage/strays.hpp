@@ -13,8 +13,12 @@ struct Stray {
   log::StrayLog log;
 };
 
+runtime::Task<Result<TopicId>> read_topic_id(runtime::Disk& disk, std::string path);
 /// Reads the last segment that has records. Fails if the end of the log is in doubt.
 runtime::Task<Result<Stray>> read_stray(Environment& environment, std::string path);
+/// Reads all segments for the largest timestamp. Nothing if a batch has none.
+runtime::Task<Result<std::optional<std::int64_t>>> read_stray_timestamp(Environment& environment,
+                                                                        std::string path);
 /// Whether a file of a partition holds bytes that a truncation or a rebuild has saved.
 bool is_saved_segment(std::string_view name);
 runtime::Task<> save_stray_high_watermark(runtime::Disk& disk, std::string path, Offset offset);

@@ -14,6 +14,7 @@
 #include "balance_text.hpp"
 #include "cluster_commands.hpp"
 #include "core/output.hpp"
+#include "remaining_strays.hpp"
 #include "throttle.hpp"
 #include "voter_probe.hpp"
 
@@ -375,6 +376,9 @@ Task<int> decommission(Session& session, Globals globals, DecommissionArguments 
   if (!last) co_return last.error();
   work.facts() = *std::move(last);
   work.announce(fmt::format("drained {}", work.subject()));
+  const std::string strays = co_await await_no_strays(session, surveyor, admin, drain);
+  if (!strays.empty())
+    co_return report("decommission " + work.subject(), ErrorCode::invalid_request, strays);
   if (work.is_whole_broker()) {
     // The quorum may have lost a voter during the drain.
     const std::string why = co_await work.why_voter_stays();

@@ -5,12 +5,11 @@
 #pragma once
 
 #include <memory>
-#include <optional>
-#include <set>
 #include <string>
 
 #include <cairn/storage/environment.hpp>
 #include <cairn/storage/log_places.hpp>
+#include <cairn/storage/metadata_history.hpp>
 
 namespace cairn::storage {
 
@@ -23,21 +22,18 @@ struct CommittedMetadata {
 class DeletedTopics {
  public:
   DeletedTopics(Environment& environment, CommittedMetadata committed)
-      : environment_(environment), committed_(std::move(committed)) {}
+      : committed_(std::move(committed)), history_(environment, committed_.log_directory) {}
 
   const CommittedMetadata& committed() const { return committed_; }
   /// The first call for a topic that the image lacks reads the metadata log.
-  runtime::Task<bool> contains(TopicId id);
+  runtime::Task<bool> contains(TopicId id) {
+    if (!committed_.image) co_return false;
+    co_return co_await history_.was_deleted(committed_.image, id);
+  }
 
  private:
-  runtime::Task<> read_log();
-  runtime::Task<Result<>> read_segment(std::string path, Offset base);
-
-  Environment& environment_;
   CommittedMetadata committed_;
-  runtime::Turn reading_;
-  bool is_read_ = false;
-  std::set<TopicId> removed_;
+  MetadataHistory history_;
 };
 
 }  // namespace cairn::storage

@@ -11,6 +11,8 @@
 
 #include "journal/shard_journal.hpp"
 #include "log/segment.hpp"
+#include "recovery/loss_marker.hpp"
+#include "recovery/set_aside.hpp"
 
 namespace cairn::storage {
 
@@ -30,6 +32,9 @@ Result<> check_nothing_missing(const PartitionLog& log) {
   }
   return {};
 }
+
+bool is_saved_file(std::string_view name) { return name.contains(saved_suffix); }
+bool is_kept_file(std::string_view name) { return is_saved_file(name) || is_discarded_file(name); }
 
 /// Without this, clients of the copy's device would wait for the whole of the copy's next flush.
 runtime::Task<> write_back_in_background(PartitionLog& copy) {
@@ -55,7 +60,8 @@ runtime::Task<Result<>> restart_copy(PartitionLog& copy, PartitionLog& original,
 // ---- the copy ----
 
 runtime::Task<Result<bool>> LogMove::catch_up(IoThrottle& throttle) {
-  CO_TRY(co_await copy_->make_names_durable());  // so that the next start finds it
+  CO_TRY(co_await copy_->make_names_durable());     // so that the next start finds it
+  CO_TRY(co_await copy_kept_files(is_saved_file));  // now, so that appends do not wait for them
   if (copy_->log_start() > log_->log_start()) {
     // A crash took back a deletion that the copy had followed.
     CO_TRY(co_await restart_copy(*copy_, *log_, log_->log_start()));
@@ -153,6 +159,28 @@ runtime::Task<Result<>> LogMove::follow_truncation() {
   co_return Result<>();
 }
 
+/// A file of the same name in the copy is replaced: it has nothing that the original lacks.
+runtime::Task<Result<>> LogMove::copy_kept_files(bool (*is_wanted)(std::string_view name)) {
+  if (!log_->on_disk() || MUTANT("STRAY5")) co_return Result<>();
+  runtime::Disk& disk = log_->environment().disk;
+  const auto entries = co_await disk.list(log_->directory());
+  if (!entries && runtime::is_no_descriptor(entries.error()))
+    co_return std::unexpected(entries.error());
+  if (!entries) co_return log_->poison(entries.error(), "listing a partition's files");
+  for (const runtime::DirectoryEntry& entry : *entries) {
+    const std::string& name = entry.name;
+    if (!is_wanted(name) || name.ends_with(unfinished_suffix) || kept_files_.contains(name))
+      continue;
+    std::string from = log_->files().path(name), to = copy_->files().path(name);
+    CO_TRY(const runtime::FileStatus status, co_await disk.stat(from));
+    if (!status.exists) continue;
+    CO_TRY(co_await copy_->health().check_room(disk, status.size));
+    CO_TRY(co_await keep_tail(disk, std::move(from), 0, std::move(to)));
+    kept_files_.insert(name);
+  }
+  co_return Result<>();
+}
+
 // ---- the swap ----
 
 runtime::Task<Result<>> LogMove::take_over(Names names,
@@ -167,6 +195,7 @@ runtime::Task<Result<>> LogMove::make_whole() {
     CO_TRY(co_await copy_some());  // at least once: it looks for what was cut off
   } while (!caught_up());
   CO_TRY(co_await copy_->become_copy_of(*log_));
+  CO_TRY(co_await copy_kept_files(is_kept_file));  // discarded ones need the loss marker first
   PartitionLog::Tiers(*copy_).set_extent(log_->files().remote());
   co_return Result<>();
 }

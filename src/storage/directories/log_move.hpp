@@ -7,10 +7,13 @@
 //   A/topic-N            B/topic-N            the copy is whole and flushed: the longer one counts
 //   A/topic-N.x-delete   B/topic-N            done
 //
-// Invariant: nothing in A goes before all of it is flushed in B. Owner: LogDirectories.
+// Invariant: nothing in A goes before all of it, saved files included, is flushed in B. Owner:
+// LogDirectories.
 #pragma once
 
 #include <functional>
+#include <set>
+#include <string>
 
 #include <cairn/storage/cleaner.hpp>
 #include <cairn/storage/partition_log.hpp>
@@ -44,11 +47,13 @@ class LogMove {
   bool caught_up() const { return copy_->log_end() == log_->log_end(); }
   runtime::Task<Result<>> copy_some();
   runtime::Task<Result<>> follow_truncation();
+  runtime::Task<Result<>> copy_kept_files(bool (*is_wanted)(std::string_view name));
   runtime::Task<Result<>> make_whole();
   runtime::Task<Result<>> swap(Names names, std::function<runtime::Task<Result<>>()> before_names);
 
   std::shared_ptr<PartitionLog> log_;
   std::shared_ptr<PartitionLog> copy_;
+  std::set<std::string> kept_files_;  // that the copy has
   /// The copy has records from before a restart or a truncation of the log.
   bool may_miss_tombstones_ = false;
   std::optional<std::uint64_t> generation_;  // of the log, when the copy was last seen to agree

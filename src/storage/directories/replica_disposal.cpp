@@ -31,12 +31,6 @@ runtime::Task<bool> may_have_saved_segments(runtime::Disk& disk, std::string pat
       std::ranges::any_of(*entries, is_saved_segment, &runtime::DirectoryEntry::name);
 }
 
-runtime::Task<Result<TopicId>> read_topic_id(runtime::Disk& disk, std::string folder) {
-  std::string name = folder + "/" + std::string(log::file_names::partition_metadata);
-  CO_TRY(const Bytes content, co_await runtime::read_file(disk, std::move(name)));
-  co_return log::decode_partition_metadata(content);
-}
-
 /// Their names stay, because recovery uses them to finish an interrupted retention.
 runtime::Task<Result<>> empty_deleted_segments(runtime::Disk& disk, std::string folder) {
   CO_TRY(const auto entries, co_await disk.list(folder));

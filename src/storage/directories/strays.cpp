@@ -14,10 +14,27 @@
 namespace cairn::storage {
 namespace {
 
-/// The end of the segment's last batch; nothing if it has none. Only zeros may follow that batch.
-runtime::Task<Result<std::optional<log::EpochEnd>>> read_last_batch_end(Environment& environment,
-                                                                        std::string path,
-                                                                        Offset base) {
+struct StraySegment {
+  std::optional<log::EpochEnd> end;  // of its last batch
+  std::int64_t max_timestamp = 0;
+  bool lacks_timestamp = false;
+};
+
+std::set<Offset, std::greater<>> segments_newest_first(
+    const std::vector<runtime::DirectoryEntry>& entries) {
+  std::set<Offset, std::greater<>> bases;
+  for (const runtime::DirectoryEntry& entry : entries) {
+    const auto name = log::parse_file_name(entry.name);
+    if (name && name->kind == log::FileKind::segment && name->state == log::FileState::live)
+      bases.insert(name->offset);
+  }
+  return bases;
+}
+
+/// Only zeros may follow the last batch.
+runtime::Task<Result<StraySegment>> read_stray_segment(Environment& environment,
+                                                       std::string directory, Offset base) {
+  const std::string path = directory + "/" + log::file_name(base, log::FileKind::segment);
   CO_TRY(const std::shared_ptr<runtime::File> file,
          co_await environment.disk.open(path, runtime::OpenMode::read));
   CO_TRY(const std::uint64_t size, co_await file->size());
@@ -25,9 +42,13 @@ runtime::Task<Result<std::optional<log::EpochEnd>>> read_last_batch_end(Environm
   SegmentWalk walk(environment, file, base, 0, size);
   walk.check_with(scan);
   walk.read_behind();
-  std::optional<log::EpochEnd> end;
+  StraySegment segment;
   for (bool more = true; more;) {
-    while (const auto batch = walk.next()) end = {batch->leader_epoch(), batch->next_offset()};
+    while (const auto batch = walk.next()) {
+      segment.end = {batch->leader_epoch(), batch->next_offset()};
+      segment.max_timestamp = std::max(segment.max_timestamp, batch->max_timestamp());
+      segment.lacks_timestamp |= batch->max_timestamp() < 0;
+    }
     co_await runtime::let_others();
     CO_TRY(more, co_await walk.fill());
   }
@@ -40,32 +61,43 @@ runtime::Task<Result<std::optional<log::EpochEnd>>> read_last_batch_end(Environm
                      fmt::format("{} has no valid batch at byte {}", path, walk.position()));
     }
   }
-  co_return end;
+  co_return segment;
 }
 
 }  // namespace
 
+runtime::Task<Result<TopicId>> read_topic_id(runtime::Disk& disk, std::string path) {
+  std::string name = fmt::format("{}/{}", path, log::file_names::partition_metadata);
+  CO_TRY(const Bytes identity, co_await runtime::read_file(disk, std::move(name)));
+  co_return log::decode_partition_metadata(identity);
+}
+
 runtime::Task<Result<Stray>> read_stray(Environment& environment, std::string path) {
-  const auto file = [&path](std::string_view name) { return fmt::format("{}/{}", path, name); };
   CO_TRY(const auto entries, co_await environment.disk.list(path));
-  CO_TRY(const Bytes identity,
-         co_await runtime::read_file(environment.disk, file(log::file_names::partition_metadata)));
-  CO_TRY(const TopicId topic, log::decode_partition_metadata(identity));
-  std::set<Offset, std::greater<>> bases;
-  for (const runtime::DirectoryEntry& entry : entries) {
-    if (is_saved_segment(entry.name)) co_return Stray{topic, {log::StrayContent::saved_files}};
-    const auto name = log::parse_file_name(entry.name);
-    if (name && name->kind == log::FileKind::segment && name->state == log::FileState::live)
-      bases.insert(name->offset);
-  }
+  CO_TRY(const TopicId topic, co_await read_topic_id(environment.disk, path));
+  if (std::ranges::any_of(entries, is_saved_segment, &runtime::DirectoryEntry::name))
+    co_return Stray{topic, {log::StrayContent::saved_files}};
+  const auto bases = segments_newest_first(entries);
   for (const Offset base : bases) {
-    std::string segment = file(log::file_name(base, log::FileKind::segment));
-    CO_TRY(const auto end, co_await read_last_batch_end(environment, std::move(segment), base));
-    if (!end) continue;
-    const Offset log_end = std::max(end->end_offset, *bases.begin());
-    co_return Stray{topic, {log::StrayContent::records, {end->epoch, log_end}}};
+    CO_TRY(const StraySegment segment, co_await read_stray_segment(environment, path, base));
+    if (!segment.end) continue;
+    const Offset log_end = std::max(segment.end->end_offset, *bases.begin());
+    co_return Stray{topic, {log::StrayContent::records, {segment.end->epoch, log_end}}};
   }
   co_return Stray{topic, {log::StrayContent::nothing}};
+}
+
+runtime::Task<Result<std::optional<std::int64_t>>> read_stray_timestamp(Environment& environment,
+                                                                        std::string path) {
+  CO_TRY(const auto entries, co_await environment.disk.list(path));
+  const auto bases = segments_newest_first(entries);
+  std::int64_t largest = 0;
+  for (const Offset base : bases) {
+    CO_TRY(const StraySegment segment, co_await read_stray_segment(environment, path, base));
+    if (segment.lacks_timestamp) co_return std::optional<std::int64_t>();
+    largest = std::max(largest, segment.max_timestamp);
+  }
+  co_return std::optional(largest);
 }
 
 bool is_saved_segment(std::string_view name) {

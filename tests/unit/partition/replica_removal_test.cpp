@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A running broker deletes a replica, or its records, only as the metadata orders it.
+#include "src/partition/replica_removal.hpp"
+
 #include <cairn/log/names.hpp>
 #include <cairn/runtime/disk.hpp>
 
@@ -91,6 +93,24 @@ TEST_F(ReplicaRemoval, keeps_a_replica_that_has_missed_an_election_K4) {
   remove_both(Offset(100));
   ASSERT_EQ(segments_of("moved").size(), 1U);
   EXPECT_TRUE(segments_of("moved").front().contains("-stray/"));
+}
+
+TEST_F(ReplicaRemoval, keeps_a_replica_that_no_new_copy_replaces_STRAY3) {
+  const BrokerId self(1), settled(2), added(3);
+  const auto is_deleted = [&](std::vector<BrokerId> adding, std::vector<BrokerId> isr) {
+    metadata::Partition before;
+    before.replicas = {self, settled, added};
+    before.adding_replicas = std::move(adding);
+    metadata::Partition after;
+    after.replicas = after.isr = std::move(isr);
+    after.leader_epoch = Epoch(1);
+    return removal_of_replica(self, &before, after, Epoch(0), ImageOrigin::records) ==
+           storage::Removal::reassigned;
+  };
+  EXPECT_TRUE(is_deleted({added}, {settled, added}));
+  EXPECT_FALSE(is_deleted({}, {settled, added})) << "a lower replication factor";
+  EXPECT_FALSE(is_deleted({self, added}, {settled})) << "a cancellation";
+  EXPECT_FALSE(is_deleted({self}, {settled, BrokerId(4)})) << "a cancellation, and another move";
 }
 
 TEST_F(ReplicaRemoval, keeps_a_moved_replica_with_saved_records_K3) {

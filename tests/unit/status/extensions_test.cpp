@@ -75,6 +75,7 @@ TEST(Extensions, status_items_of_a_node_are_json) {
 }
 
 TEST(Extensions, status_items_of_directories_are_json) {
+  expect_item(&Report::strays, {.path = "a"}, R"({"type":"stray","path":"a"})");
   expect_item(&Report::full_directories, {.path = "a"}, R"({"type":"full_directory","path":"a"})");
   expect_item(&Report::directories,
               {.broker = BrokerId(2),

@@ -6,6 +6,7 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/partition/repairs.hpp>
+#include <cairn/replication/corruption_notice.hpp>
 #include <cairn/replication/removal_bound.hpp>
 
 #include "near_replica.hpp"
@@ -133,6 +134,9 @@ runtime::Task<PartitionReader::Data> PartitionReader::read(FetchedPartition& one
       describe(one, data);
       data.diverging_epoch.epoch = one.diverging->epoch.value();
       data.diverging_epoch.end_offset = one.diverging->end_offset.value();
+      const auto corrupt = one.partition->records().local_log().damage().first_corrupt();
+      if (corrupt && replica_ == partition::debugging_replica_id)
+        replication::set_first_corrupt(data, *corrupt);
     } else if (one.nearer != no_broker) {
       describe(one, data);
       data.preferred_read_replica = one.nearer.value();
