@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/storage/log_verification.hpp>
 
@@ -181,12 +182,22 @@ Task<Result<RepairAttempt::Outcome>> RepairAttempt::compare_gap(storage::Corrupt
   const Offset offset = std::max(range.first, log_.log_start());
   bool is_shared = false, is_undecided = false;
   for (Source& source : sources_) {
-    const Result<Bytes> fetched = co_await fetch(source, offset);
+    Result<Bytes> fetched = co_await fetch(source, offset);
+    if (range.is_lost_segment && code_of(fetched) == ErrorCode::offset_out_of_range) {
+      // The other replica's retention may have deleted some or all of the range.
+      fetched = co_await fetch(source, range.next - 1);
+      if (source.is_in_sync && code_of(fetched) == ErrorCode::offset_out_of_range) {
+        is_shared = true;
+        continue;
+      }
+    }
     if (!fetched || fetched->size() < record::batch_front_size) {
       is_undecided |= source.is_in_sync;
       continue;
     }
-    const bool has_offset = Offset(load_big_endian<std::int64_t>(fetched->data())) <= offset;
+    // Compaction may have removed the first records of a lost segment from the other replica.
+    const Offset last = range.is_lost_segment && !MUTANT("SEG11") ? range.next - 1 : offset;
+    const bool has_offset = Offset(load_big_endian<std::int64_t>(fetched->data())) <= last;
     if (has_offset && source.is_in_sync) co_return rebuild_from(range.first);
     is_undecided |= has_offset;
     is_shared |= !has_offset;
@@ -199,6 +210,7 @@ Task<Result<RepairAttempt::Outcome>> RepairAttempt::compare_gap(storage::Corrupt
     logging::error("no replica has offsets {} to {}, skipping them: partition={}", offset,
                    range.next - 1, partition_.id());
   }
+  log_.damage().forget(range.first, range.next);
   log_.damage().note_compacted();
   co_return NotCorrupt{};
 }

@@ -112,9 +112,9 @@ runtime::Task<bool> Scrubber::scrub_range(std::weak_ptr<PartitionLog> log, Offse
     from = std::max(from, held->log_start());
     if (from >= std::min(end, held->log_end())) break;
     const auto verified = co_await verify_and_close(*held, from, scrub_piece_bytes(options_));
-    if (!verified) {
-      logging::debug("scrub skipped a log: partition={} cause={}", held->partition(),
-                     verified.error().why);
+    if (!verified && held->usable()) {
+      logging::warn("scrub skipped a log: partition={} cause={}", held->partition(),
+                    verified.error().why);
     }
     held.reset();
     const std::uint64_t bytes = verified ? verified->bytes : 0;

@@ -19,6 +19,7 @@ struct CorruptRange {
   Offset segment;  // its base offset
   std::uint64_t from = 0, to = 0;
   Offset first, next;
+  bool is_lost_segment = false;  // it is known to have had records; recovery finds it again
 
   /// The bytes do not exist: the segment was shortened, or its successor was removed.
   bool is_missing() const { return from == to; }
@@ -37,6 +38,7 @@ class LogDamage {
   std::span<const CorruptRange> ranges() const { return ranges_; }
   std::optional<CorruptRange> range_at(Offset offset) const;
   bool has_corrupt_bytes(Offset segment) const;
+  bool has_lost_segment() const;
   /// Replaces the ranges that overlap it. False if there were any: the corruption is not new.
   bool add(const CorruptRange& range);
   /// Forgets the ranges that lie within [first, next).

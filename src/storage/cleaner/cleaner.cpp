@@ -176,7 +176,7 @@ runtime::Task<Cleaner::Candidate> Cleaner::pick() {
 }
 
 bool Cleaner::is_left_out(const std::shared_ptr<PartitionLog>& log) const {
-  if (!log->healthy() || log->moving()) return true;
+  if (!log->healthy() || log->moving() || log->damage().has_lost_segment()) return true;
   if (std::ranges::find(in_progress_, log) != in_progress_.end()) return true;
   return std::ranges::any_of(set_aside_,
                              [&](const SetAside& each) { return each.log.lock() == log; });

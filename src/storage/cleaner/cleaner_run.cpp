@@ -6,6 +6,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
+#include "log/lost_segment.hpp"
 #include "log/segment_inspection.hpp"
 
 namespace cairn::storage {
@@ -99,7 +100,9 @@ Result<> CleaningRun::check_unchanged() const {
   const bool patched = log_->damage().patches() != patches_;
   const bool is_awaited =
       removes_expired_ && has_replica_behind() && !MUTANT("M3") && !MUTANT("K11");
-  if (!log_->usable() || cut || patched || is_awaited || log_->moving() ||
+  // Merging a lost segment's placeholder would hide the gap.
+  const bool is_incomplete = log_->damage().has_lost_segment() && !MUTANT("SEG7");
+  if (!log_->usable() || cut || patched || is_awaited || is_incomplete || log_->moving() ||
       !log_->options().cleaning.compact) {
     return fail(ErrorCode::operation_not_attempted, Cause::log_changed);
   }
@@ -128,6 +131,7 @@ runtime::Task<Result<CleaningReport>> CleaningRun::run(log::CleaningRange range)
     if (done) done = co_await clean_groups(range);
     if (done) done = check_unchanged();  // a cut has lowered it
     if (done) log_->set_clean_point(report_.to);
+    if (done) done = co_await update_segment_list(environment_.disk, log_->files());
   }
   report_.took = environment_.clock.now() - began;
   if (done) co_return report_;

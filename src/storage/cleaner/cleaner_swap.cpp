@@ -4,6 +4,7 @@
 #include <cairn/base/mutant.hpp>
 
 #include "cleaner_run.hpp"
+#include "log/lost_segment.hpp"
 
 namespace cairn::storage {
 
@@ -23,7 +24,9 @@ runtime::Task<Result<>> CleaningRun::swap_in(const Segments& group, CleanedSegme
   PartitionLog::Condition unchanged = [this] { return check_unchanged(); };
   PartitionLog::Step rename = [&] { return rename_files(group, cleaned); };
   CO_TRY(co_await log_->replace_segments(group, cleaned.segment(), unchanged, rename));
-  co_return co_await remove_old_files(group);
+  CO_TRY(co_await remove_old_files(group));
+  CO_TRY(log_->usable());
+  co_return co_await update_segment_list(environment_.disk, log_->files());
 }
 
 /// Crash-safe at every step. REQUIRES: the writer's turn.
@@ -33,6 +36,12 @@ runtime::Task<Result<>> CleaningRun::rename_files(const Segments& group,
   const auto rename = [&](std::string from, std::string to) {
     return disk.rename(std::move(from), std::move(to));
   };
+  if (!MUTANT("SEG6")) {
+    CO_TRY(co_await remove_segment_list(disk, log_->files()));
+  }
+  for (const auto& segment : group) {
+    CO_TRY(co_await remove_missing_marker(disk, log_->files(), *segment));
+  }
   std::vector<FileKind> kinds = cleaned.kinds();
   for (const FileKind kind : kinds) {
     CO_TRY(co_await rename(cleaned.path(kind, FileState::cleaned),

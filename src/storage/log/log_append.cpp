@@ -409,7 +409,7 @@ runtime::Task<> PartitionLog::undo_run(Run& run, Error error) {
   }
   Result<> cut;
   if (!MUTANT("L27-end")) cut = co_await (*file)->truncate(active().size);
-  ++active().cuts;
+  ++active().cuts.made;
   active().allocated = active().size;
   if (cut) cut = co_await rebuild_producers(log_end_);
   if (!cut) poison(cut.error(), "rolling back an append");

@@ -22,6 +22,10 @@ bool LogDamage::has_corrupt_bytes(Offset segment) const {
   });
 }
 
+bool LogDamage::has_lost_segment() const {
+  return std::ranges::any_of(ranges_, &CorruptRange::is_lost_segment);
+}
+
 bool LogDamage::add(const CorruptRange& range) {
   const std::size_t replaced = std::erase_if(ranges_, [&](const CorruptRange& known) {
     return known.first < range.next && range.first < known.next;
@@ -39,7 +43,9 @@ void LogDamage::forget(Offset first, Offset next) {
 
 void LogDamage::note_compacted() {
   was_compacted_ = true;
-  std::erase_if(ranges_, [](const CorruptRange& range) { return range.is_missing(); });
+  std::erase_if(ranges_, [](const CorruptRange& range) {
+    return range.is_missing() && !range.is_lost_segment;
+  });
 }
 
 }  // namespace cairn::storage

@@ -5,6 +5,7 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/storage/log_files.hpp>
 
+#include "lost_segment.hpp"
 #include "recovery/set_aside.hpp"
 #include "segment.hpp"
 #include "segment_walk.hpp"
@@ -87,6 +88,7 @@ runtime::Task<Result<Offset>> LogFiles::cut_from(Offset offset) {
   }
   Segment& segment = active();
   segment.rolled = false;
+  CO_TRY(co_await remove_missing_marker(environment_.disk, *this, segment));
   CO_TRY(const auto indexes, co_await segment.indexes(directory_));
   CO_TRY(auto file, co_await segment.file(directory_));
   const log::OffsetPosition near = indexes->offsets.lookup(offset);
@@ -136,6 +138,7 @@ runtime::Task<Result<>> LogFiles::discard(std::shared_ptr<Segment> segment) {
     const Result<> removed = co_await environment_.disk.remove(std::move(name));
     if (!removed && !runtime::is_not_found(removed.error())) co_return removed;
   }
+  CO_TRY(co_await remove_missing_marker(environment_.disk, *this, *segment));
   segment->close_file();
   co_return co_await settle_names();
 }
@@ -146,6 +149,7 @@ runtime::Task<Result<>> LogFiles::retire(Segments oldest) {
   }
   CO_TRY(co_await environment_.disk.sync_directory(directory_));
   for (const auto& segment : oldest) {
+    CO_TRY(co_await remove_missing_marker(environment_.disk, *this, *segment));
     for (const FileKind kind : segment_files) {
       environment_.deletes.add(segment->path(directory_, kind, FileState::deleted),
                                options_->file_delete_delay);
@@ -171,13 +175,14 @@ runtime::Task<Result<>> LogFiles::rename_to_deleted(std::shared_ptr<Segment> seg
 }
 
 /// Syncs the directory between two segment removals, because a power loss may keep any subset of
-/// the unsynced changes. Recovery cannot detect a gap in a compacted log, so none may arise.
+/// the unsynced changes. Recovery does not truncate a compacted log at a gap, so none may arise.
 runtime::Task<Result<>> LogFiles::settle_names() {
   if (!is_compacted()) co_return Result<>();
   co_return co_await environment_.disk.sync_directory(directory_);
 }
 
 runtime::Task<Result<>> LogFiles::clear(Segments gone) {
+  CO_TRY(co_await remove_segment_list(environment_.disk, *this));
   for (std::size_t i = gone.size(); i > 0; --i) {
     CO_TRY(co_await discard(gone[i - 1]));
   }

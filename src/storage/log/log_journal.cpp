@@ -62,7 +62,7 @@ bool LogJournal::needs_only_batches() const {
   const Segment& segment = log_.files().active();
   if (MUTANT("J7")) return true;
   return log_.flushed() >= segment.base_offset && segment.entry_synced &&
-         segment.cuts == segment.cuts_synced && flushes_.names.directory &&
+         segment.cuts.made == segment.cuts.synced && flushes_.names.directory &&
          flushes_.names.partition_metadata && !flushes_.epochs.is_due();
 }
 

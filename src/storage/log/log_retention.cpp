@@ -192,13 +192,13 @@ runtime::Task<Result<std::size_t>> PartitionLog::Retention::delete_oldest(
   last.deleted_segments = std::ssize(gone);
   last.deleted_bytes = 0;
   for (const auto& segment : gone) last.deleted_bytes += static_cast<std::int64_t>(segment->size);
-  CO_TRY(co_await log_.files_.retire(std::move(gone)));
-  co_await log_.files_.drop_snapshots(Offset(0), start);
-  // If the topic is tiered later, only the leader epochs show that no remote records are missing.
-  if (!is_local_ && log_.epochs_.is_due()) {
+  // The leader epochs record the new log start. Without that, recovery reports missing segments.
+  if (!is_local_ && log_.epochs_.is_due() && !MUTANT("SEG2")) {
     const Result<> saved = co_await log_.make_durable(false);
     if (!saved && !runtime::is_no_space(saved.error())) co_return std::unexpected(saved.error());
   }
+  CO_TRY(co_await log_.files_.retire(std::move(gone)));
+  co_await log_.files_.drop_snapshots(Offset(0), start);
   co_return count;
 }
 

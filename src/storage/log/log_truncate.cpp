@@ -191,6 +191,10 @@ runtime::Task<Result<>> PartitionLog::Truncation::replace_files(LogFiles::Segmen
   if (earlier_.start != no_offset && !MUTANT("U3")) {
     CO_TRY(co_await log_.files_.settle_producers(earlier_.producers, log_.log_start_));
     CO_TRY(co_await log_.make_durable(true));
+  } else if (earlier_.start == no_offset) {
+    // Beside the old leader epochs, the new segment would look like the rest of a longer log.
+    const Result<> saved = co_await log_.make_durable(false);
+    if (!saved && !runtime::is_no_space(saved.error())) co_return saved;
   }
   co_return co_await log_.files_.create_first();
 }

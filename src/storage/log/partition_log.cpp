@@ -10,7 +10,9 @@
 #include <cairn/storage/log_tiers.hpp>
 #include <cairn/storage/partition_log.hpp>
 
+#include "lost_segment.hpp"
 #include "pending_append.hpp"
+#include "saved_start.hpp"
 #include "segment.hpp"
 
 namespace cairn::storage {
@@ -183,7 +185,7 @@ runtime::Task<Result<>> PartitionLog::flush_once(FlushExtent extent) {
   bool directory_changed = false;
   Result<> result;
   for (const auto& segment : dirty) {
-    const std::uint32_t cuts = segment->cuts;
+    const std::uint32_t cuts = segment->cuts.made;
     auto file = co_await segment->file(files_.directory());
     if (!file) {
       result = std::unexpected(file.error());
@@ -192,7 +194,7 @@ runtime::Task<Result<>> PartitionLog::flush_once(FlushExtent extent) {
     }
     if (!result && segment->deleted) result = Result<>();  // retention was quicker
     if (!result) break;
-    segment->cuts_synced = cuts;
+    segment->cuts.synced = cuts;
     directory_changed = directory_changed || !segment->entry_synced;
   }
   environment_.note_flush(began);
@@ -226,7 +228,7 @@ runtime::Task<Result<>> PartitionLog::flush_once(FlushExtent extent) {
 /// too: the writer takes an error for one of the disk.
 runtime::Task<Result<>> PartitionLog::sync_apart(std::shared_ptr<Segment> segment) {
   const auto turn = co_await flush_turn_.begin();
-  const std::uint32_t cuts = segment->cuts;
+  const std::uint32_t cuts = segment->cuts.made;
   Result<> synced = co_await segment->trim(files_.directory());
   auto file = co_await segment->file(files_.directory());
   if (synced && !file) synced = std::unexpected(file.error());
@@ -234,7 +236,7 @@ runtime::Task<Result<>> PartitionLog::sync_apart(std::shared_ptr<Segment> segmen
   if (synced && !segment->entry_synced) {
     synced = co_await environment_.disk.sync_directory(files_.directory());
   }
-  if (synced) segment->cuts_synced = cuts;
+  if (synced) segment->cuts.synced = cuts;
   if (!synced) co_return poison(synced.error(), "sync");
   co_return Result<>();
 }
@@ -252,6 +254,8 @@ runtime::Task<Result<>> PartitionLog::make_durable(bool directory_changed) {
     if (!synced) co_return poison(synced.error(), "flush of partition.metadata");
     directory_changed = true;
   }
+  const Result<> started = co_await save_start(*this);
+  if (!started) co_return poison(started.error(), "writing the log start offset");
   if (epochs_.is_due()) {
     epochs_.begin_save();
     std::string name = files_.path(log::file_names::leader_epochs);
@@ -305,7 +309,7 @@ runtime::Task<Result<>> PartitionLog::roll_active(Offset base) {
   // bring back what was cut off here, beside what follows, where no start scans it.
   const bool taken = options().cleaning.compact || base > log_end_;
   const bool hole = taken && flushed() < base && !MUTANT("L33-roll");
-  const bool longer = (flushed() >= base || flushing_) && old->cuts != old->cuts_synced;
+  const bool longer = (flushed() >= base || flushing_) && old->cuts.made != old->cuts.synced;
   if (hole || longer) {
     CO_TRY(co_await sync_apart(old));
   }
@@ -324,6 +328,11 @@ runtime::Task<Result<>> PartitionLog::roll_active(Offset base) {
                                       last_chance ? Durability::synced : Durability::written);
   if (made) made = co_await old->trim(files_.directory());
   if (made) made = co_await files_.write_snapshot(producers_);
+  if (made && files_.is_compacted()) {
+    log::SegmentList list = closed_segments(files_, clean_point());
+    list.sizes.emplace(old->base_offset, old->size);
+    made = co_await write_segment_list(environment_.disk, files_, std::move(list));
+  }
   // The file comes last: one that is left empty when the disk is full would pass for a segment at
   // the next start, and hide what the old one goes on to take.
   if (made) {
@@ -401,7 +410,7 @@ runtime::Task<Result<>> PartitionLog::settle(Durability durability) {
       files_.directory(),
       synced ? Durability::synced : index_durability(*last, environment_.limits)));
   CO_TRY(co_await last->trim(files_.directory()));
-  if (synced && last->cuts != last->cuts_synced) {
+  if (synced && last->cuts.made != last->cuts.synced) {
     CO_TRY(co_await sync_apart(last));
   }
   CO_TRY(co_await files_.write_snapshot(producers_));

@@ -422,6 +422,8 @@ runtime::Task<Result<>> Segment::look_behind_time_index(const std::string& direc
 
 /// From the end of the offset index.
 runtime::Task<Result<std::uint64_t>> Segment::last_indexed_position(std::string directory) {
+  if (indexes_ && rolled)
+    co_return indexes_->offsets.last().value_or(log::OffsetPosition()).position;
   std::string name = path(directory, FileKind::offset_index);
   CO_TRY(auto index_file,
          co_await environment_.disk.open(std::move(name), runtime::OpenMode::read));
@@ -460,7 +462,12 @@ runtime::Task<Result<std::int64_t>> Segment::age_timestamp(const std::string& di
                                                            std::int64_t enough) {
   CO_TRY(co_await find_indexed_timestamp(directory));
   if (max_timestamp.timestamp < enough) {
+    const bool had_indexes = has_indexes();
+    if (enough < std::numeric_limits<std::int64_t>::max()) {
+      CO_TRY(co_await confirm_largest_timestamp(environment_, *this, directory));
+    }
     CO_TRY(co_await look_behind_time_index(directory));
+    if (!had_indexes && rolled) drop_written_indexes();
   }
   if (max_timestamp.timestamp >= 0) co_return max_timestamp.timestamp;
   std::string name = path(directory, FileKind::segment);

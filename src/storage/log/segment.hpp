@@ -120,7 +120,8 @@ class Segment {
   /// The largest timestamp and the batch that has it; {-1, base} if no record has one.
   runtime::Task<Result<log::TimestampOffset>> largest_timestamp(const std::string& directory);
   /// The same, but when the file was written last if no record has a timestamp (for retention). One
-  /// that is at least `enough` may be too low: it is not looked for further.
+  /// that is at least `enough` may be too low: it is not looked for further. One below a given
+  /// `enough` is compared with its batch.
   runtime::Task<Result<std::int64_t>> age_timestamp(
       const std::string& directory, std::int64_t enough = std::numeric_limits<std::int64_t>::max());
   /// The first batch's timestamp, for the roll by time; nothing while empty.
@@ -140,6 +141,7 @@ class Segment {
   std::optional<std::int64_t> first_timestamp;
   log::TimestampOffset max_timestamp;
   bool max_timestamp_known;
+  Offset saved_start = no_offset;  // of the first segment: what save_start() wrote last
   bool entry_synced = false;       // the directory entry survives a crash
   bool indexes_synced = false;     // and the index files do, as they are now
   bool stale_index_files = false;  // of batches that were cut: not to be read before a spill()
@@ -153,7 +155,9 @@ class Segment {
   SegmentDamage damage;
   /// Ends that were cut off, and how many a sync has made durable: until they agree a power loss
   /// may bring one back.
-  std::uint32_t cuts = 0, cuts_synced = 0;
+  struct Cuts {
+    std::uint32_t made = 0, synced = 0;
+  } cuts;
   ZeroCopyState zero_copy;
 
  private:

@@ -4,10 +4,12 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/base/required.hpp>
 #include <cairn/storage/log_verification.hpp>
 
 #include "log_reader.hpp"
+#include "lost_segment.hpp"
 
 namespace cairn::storage {
 
@@ -17,6 +19,17 @@ Offset end_offset_of(const PartitionLog& log, const Segment& segment) {
   const LogFiles::Segments& segments = log.files().segments();
   const std::size_t next = log.files().index_of(segment.base_offset) + 1;
   return next < segments.size() ? segments[next]->base_offset : log.log_end();
+}
+
+/// A file that is still open can be read after its removal, so its name is checked first.
+runtime::Task<Result<SegmentInspection::Outcome>> inspect_at(PartitionLog& log, Offset from,
+                                                             std::size_t max_bytes) {
+  const std::shared_ptr<Segment> segment = log.files().segments()[log.files().index_of(from)];
+  SegmentInspection check(log, segment);
+  if (!MUTANT("SEG9")) {
+    CO_TRY(co_await replace_if_vanished(log, segment));
+  }
+  co_return co_await check.run(from, max_bytes);
 }
 
 }  // namespace
@@ -30,8 +43,7 @@ runtime::Task<Result<Verified>> verify_batches(PartitionLog& log, Offset from,
     verified.next = std::clamp(verified.next, log.log_start(), log.log_end());
     const bool has_enough = verified.bytes > 0 && verified.bytes >= max_bytes;
     if (has_enough || verified.next == log.log_end()) co_return verified;
-    SegmentInspection check(log, log.files().segments()[log.files().index_of(verified.next)]);
-    const auto checked = co_await check.run(verified.next, max_bytes - verified.bytes);
+    const auto checked = co_await inspect_at(log, verified.next, max_bytes - verified.bytes);
     if (checked) {
       verified = {.next = checked->next, .bytes = verified.bytes + checked->bytes};
     } else if (LogReader::look_again(checked.error())) {
@@ -220,6 +232,8 @@ bool SegmentInspection::has_enough() const {
 
 void SegmentInspection::finish_segment() {
   const Offset base = segment_->base_offset;
+  const auto known = log_.damage().range_at(base);
+  if (known && known->is_lost_segment) return;
   if (open_) {
     open_->to = size_;
     record(*open_);

@@ -31,4 +31,22 @@ runtime::Task<Result<>> check_time_index_end(Environment& environment, Segment& 
   co_return fail(ErrorCode::corrupt_message, "the time index points beyond the segment");
 }
 
+runtime::Task<Result<>> confirm_largest_timestamp(Environment& environment, Segment& segment,
+                                                  std::string directory) {
+  if (segment.size == 0 || MUTANT("SEG10")) co_return Result<>();
+  CO_TRY(const auto indexes, co_await segment.indexes(directory));
+  const Offset named = segment.max_timestamp.offset;
+  CO_TRY(auto file, co_await segment.file(directory));
+  SegmentWalk walk(environment, std::move(file), segment.base_offset,
+                   indexes->offsets.lookup(named).position, segment.size);
+  CO_TRY(auto batch, co_await walk.next_whole());
+  while (batch && batch->last_offset() < named) {
+    CO_TRY(batch, co_await walk.next_whole());
+  }
+  if (batch && batch->crc_matches() && batch->max_timestamp() > segment.max_timestamp.timestamp) {
+    segment.max_timestamp = {batch->max_timestamp(), batch->last_offset()};
+  }
+  co_return Result<>();
+}
+
 }  // namespace cairn::storage

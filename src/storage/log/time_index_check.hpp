@@ -13,5 +13,9 @@ bool has_doubtful_offset(const Segment& segment, log::TimestampOffset entry);
 /// Fails with corrupt_message if the last entry is doubtful, and the batches end before it.
 runtime::Task<Result<>> check_time_index_end(Environment& environment, Segment& segment,
                                              std::string directory, const SegmentIndexes& indexes);
+/// Raises the segment's largest timestamp to that of the batch which it names. A flipped bit in the
+/// time index would otherwise make retention delete the segment early.
+runtime::Task<Result<>> confirm_largest_timestamp(Environment& environment, Segment& segment,
+                                                  std::string directory);
 
 }  // namespace cairn::storage

@@ -10,6 +10,8 @@
 #include <cairn/storage/meta_properties.hpp>
 #include <cairn/storage/verify.hpp>
 
+#include "log/lost_segment.hpp"
+#include "log/saved_start.hpp"
 #include "log/segment_walk.hpp"
 #include "recovery/loss_marker.hpp"
 #include "recovery/rebuild_marker.hpp"
@@ -75,7 +77,7 @@ void PartitionCheck::sort_names() {
       if (snapshot) report.snapshot_end = std::max(report.snapshot_end, snapshot->end_offset);
       const bool known = name == log::file_names::leader_epochs ||
                          name == log::file_names::partition_metadata || name == "quorum-state" ||
-                         snapshot;
+                         name == log::segment_list_name || name == saved_start_name || snapshot;
       if (name.ends_with(unfinished_suffix)) {
         say(name, Severity::note, "is left over from an interrupted run");
       } else if (parse_loss_marker(name)) {
@@ -85,6 +87,8 @@ void PartitionCheck::sort_names() {
         say(name, Severity::note, "a rebuild was interrupted: the next start empties the log");
       } else if (is_discarded_file(name)) {
         say(name, Severity::note, "is kept until the replica has been rebuilt");
+      } else if (parse_missing_marker(name)) {
+        say(name, Severity::note, "a segment was lost: the replica must be rebuilt from a leader");
       } else if (!known) {
         say(name, Severity::note, "is not a known log file");
       }

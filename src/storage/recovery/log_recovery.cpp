@@ -11,6 +11,7 @@
 #include "cleaner/cleaner_recovery.hpp"
 #include "log/log_truncation.hpp"
 #include "log/segment_walk.hpp"
+#include "missing_segments.hpp"
 #include "rebuild_marker.hpp"
 #include "recovery_checks.hpp"
 
@@ -20,20 +21,30 @@ using log::FileKind;
 
 namespace {
 
-/// A corrupt digit in the checkpoint would delete records, on all replicas once this one leads.
-/// A start that is too low only shows deleted records again, until the leader corrects it.
-Offset confirmed_start(const OpenLog& request, const log::EpochCache& epochs, Offset first_base) {
-  const std::optional<log::EpochEntry> first = epochs.earliest();
-  if (!first || (request.only_copy && MUTANT("X4")) || MUTANT("D13")) return request.log_start;
-  // Below the first segment of a tiered log, a start that is too high deletes remote records.
-  const bool is_remote = request.options->tiering.is_enabled && request.log_start != first_base;
-  const Offset confirmed = std::max(first->start_offset, is_remote ? Offset(0) : first_base);
-  if (request.log_start <= confirmed) return request.log_start;
-  logging::warn(
-      "ignoring a log start offset that the leader epochs do not confirm: partition={} start={} "
-      "confirmed={}",
-      request.partition, request.log_start, confirmed);
-  return confirmed;
+/// Nothing if the file is missing or invalid.
+runtime::Task<Result<std::optional<log::EpochCache>>> read_epoch_checkpoint(
+    runtime::Disk& disk, const LogFiles& files, const FileNames& names) {
+  if (!names.contains(log::file_names::leader_epochs)) co_return std::nullopt;
+  std::string name = files.path(log::file_names::leader_epochs);
+  CO_TRY(const Bytes content, co_await runtime::read_file(disk, std::move(name)));
+  const auto entries = log::decode_epoch_checkpoint(content);
+  if (!entries) co_return std::nullopt;
+  co_return log::EpochCache(*entries);
+}
+
+/// They go before their .deleted segment. After another crash they would show a missing segment.
+runtime::Task<Result<>> remove_retired_indexes(runtime::Disk& disk, const LogFiles& files,
+                                               const std::set<Offset>& retired, FileNames& names) {
+  constexpr FileKind kinds[] = {FileKind::offset_index, FileKind::time_index};
+  for (const Offset base : retired) {
+    if (names.contains(log::file_name(base, FileKind::segment))) continue;
+    for (const FileKind kind : kinds) {
+      const std::string name = log::file_name(base, kind);
+      if (names.erase(name) == 0) continue;
+      CO_TRY(co_await disk.remove(files.path(name)));
+    }
+  }
+  co_return Result<>();
 }
 
 }  // namespace
@@ -66,8 +77,10 @@ runtime::Task<Result<LogState>> LogRecovery::run() {
   CO_TRY(co_await read_partition_metadata());
   CO_TRY(co_await finish_discard(environment_.disk, files_.directory(), names_));
   read_loss_marker(names_, files_.damage());
+  CO_TRY(const auto saved, co_await read_epoch_checkpoint(environment_.disk, files_, names_));
+  if (saved) epochs_ = saved_epochs_ = *saved;
   CO_TRY(co_await read_segments());
-  CO_TRY(co_await read_epochs());
+  CO_TRY(co_await complete_epochs(saved));
   known_end_ = known_end();
   CleanEnd stopped{.end = found_.end};
   if (request_.clean_shutdown) {
@@ -162,6 +175,7 @@ runtime::Task<Result<>> LogRecovery::read_directory() {
   if (!leftovers) co_return Result<>();
   CO_TRY(co_await finish_retention());
   CO_TRY(co_await keep_transactions());
+  CO_TRY(co_await remove_retired_indexes(environment_.disk, files_, let_go_, names_));
   co_return co_await finish_swaps(environment_, files_.directory(), names_);
 }
 
@@ -279,7 +293,8 @@ runtime::Task<Result<>> LogRecovery::read_segments() {
       files_.add(std::move(segment));
     }
   }
-  CO_TRY(co_await keep_log_start(environment_.disk, request_, files_, report_missing(orphans)));
+  MissingSegments missing(environment_, request_, files_, names_);
+  CO_TRY(co_await missing.find(saved_epochs_, let_go_));
   if (names_.contains(unfinished_copy)) orphans.emplace_back(unfinished_copy);
   for (const std::string& name : orphans) {
     CO_TRY(co_await environment_.disk.remove(files_.path(name)));
@@ -290,25 +305,9 @@ runtime::Task<Result<>> LogRecovery::read_segments() {
   // What lay between such a snapshot and the log's first batch is no longer known.
   co_await files_.drop_snapshots(Offset(0), files_.first_base());
   files_.segments().back()->rolled = false;
-  if (!request_.clean_shutdown) files_.segments().back()->cuts = 1;  // perhaps, before the crash
+  if (!request_.clean_shutdown)
+    files_.segments().back()->cuts.made = 1;  // perhaps, before the crash
   co_return Result<>();
-}
-
-/// Indexes without their .log. A crash leaves such only at the log's end, and where segments were
-/// let go. Returns the lowest base offset that is missing, or no_offset.
-Offset LogRecovery::report_missing(const std::vector<std::string>& orphans) const {
-  Offset known = std::max(request_.recovery_point, request_.high_watermark);
-  if (!files_.segments().empty()) known = std::max(known, files_.segments().back()->base_offset);
-  std::set<Offset> missing;
-  for (const std::string& name : orphans) {
-    const Offset base = required(log::parse_file_name(name)).offset;
-    if ((request_.clean_shutdown || base < known) && !let_go_.contains(base)) missing.insert(base);
-  }
-  for (const Offset base : missing) {
-    logging::error("a segment is missing: file={} offset={}",
-                   files_.path(log::file_name(base, FileKind::segment)), base);
-  }
-  return missing.empty() ? no_offset : *missing.begin();
 }
 
 /// The log reached at least so far: the recovery point says what was flushed, the high watermark
@@ -343,17 +342,9 @@ runtime::Task<Result<>> LogRecovery::add_first_segment(Offset base) {
   co_return co_await file->truncate(0);
 }
 
-runtime::Task<Result<>> LogRecovery::read_epochs() {
-  bool known = false;
-  if (names_.contains(log::file_names::leader_epochs)) {
-    std::string name = files_.path(log::file_names::leader_epochs);
-    CO_TRY(const Bytes content, co_await runtime::read_file(environment_.disk, std::move(name)));
-    if (const auto entries = log::decode_epoch_checkpoint(content)) {
-      epochs_ = saved_epochs_ = log::EpochCache(*entries);
-      known = true;
-      request_.log_start = confirmed_start(request_, saved_epochs_, files_.first_base());
-    }
-  }
+runtime::Task<Result<>> LogRecovery::complete_epochs(std::optional<log::EpochCache> saved) {
+  CO_TRY(request_.log_start, co_await confirmed_start(environment_, request_, files_, saved));
+  bool known = saved.has_value();
   const bool empty = files_.segments().size() == 1 && files_.segments().front()->size == 0;
   if (known && !request_.clean_shutdown) {
     CO_TRY(known, co_await epochs_cover_start());

@@ -40,12 +40,11 @@ class LogRecovery {
   runtime::Task<Result<>> read_partition_metadata();
   runtime::Task<Result<>> write_partition_metadata();
   runtime::Task<Result<>> read_segments();
-  Offset report_missing(const std::vector<std::string>& orphans) const;
   Offset known_end() const;
   bool counts_missing() const { return request_.loss != nullptr && request_.only_copy; }
   Result<> check_end() const;
   std::unexpected<Error> refuse_missing(const Segment& before, Offset from, Offset end) const;
-  runtime::Task<Result<>> read_epochs();
+  runtime::Task<Result<>> complete_epochs(std::optional<log::EpochCache> saved);
   runtime::Task<Result<bool>> epochs_cover_start();
   runtime::Task<Result<>> rebuild_epochs();
   runtime::Task<Result<>> recover();

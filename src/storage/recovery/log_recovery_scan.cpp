@@ -7,6 +7,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
+#include "log/lost_segment.hpp"
 #include "log/segment_walk.hpp"
 #include "log_recovery.hpp"
 #include "recovery_checks.hpp"
@@ -86,6 +87,7 @@ bool LogRecovery::follows(const Segment& segment) const {
   if (segment.base_offset <= next_offset_) return segment.base_offset == next_offset_;
   const Segment& before = *files_.segments()[files_.index_of(segment.base_offset - 1)];
   if (request_.options->cleaning.compact ||
+      names_.contains(missing_marker_name(before.base_offset)) ||
       segment.base_offset <= request_.clean_point.value_or(no_offset) ||
       !log::reaches(before.base_offset, segment.base_offset - 1)) {
     return true;

@@ -7,6 +7,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
+#include "log/saved_start.hpp"
 #include "log/segment_walk.hpp"
 #include "loss_marker.hpp"
 
@@ -42,6 +43,18 @@ bool has_raised_epoch(const OpenLog& request, const log::EpochCache& saved,
          latest->epoch < batch.leader_epoch();
 }
 
+/// False if the log is empty, or has a message format without leader epochs.
+runtime::Task<Result<bool>> has_leader_epochs(Environment& environment, const LogFiles& files) {
+  const auto last = std::ranges::find_if(files.segments().rbegin(), files.segments().rend(),
+                                         [](const auto& segment) { return segment->size > 0; });
+  if (last == files.segments().rend()) co_return false;
+  const std::shared_ptr<Segment> segment = *last;
+  CO_TRY(auto file, co_await segment->file(files.directory()));
+  SegmentWalk walk(environment, std::move(file), segment->base_offset, 0, segment->size);
+  CO_TRY(const auto batch, co_await walk.next_whole());
+  co_return (!batch || batch->leader_epoch() != no_epoch);
+}
+
 }  // namespace
 
 bool is_or_was_compacted(const OpenLog& request) {
@@ -67,23 +80,27 @@ runtime::Task<Result<>> mark_loss(runtime::Disk& disk, const OpenLog& request, L
   co_return Result<>();
 }
 
-runtime::Task<Result<>> keep_log_start(runtime::Disk& disk, const OpenLog& request, LogFiles& files,
-                                       Offset missing) {
-  // After a crash, index files without a segment may also be left by an interrupted deletion.
-  if (missing == no_offset || !request.clean_shutdown || MUTANT("X5")) co_return Result<>();
-  if (request.only_copy || request.options->tiering.is_enabled || files.segments().empty()) {
-    co_return Result<>();
+runtime::Task<Result<Offset>> confirmed_start(Environment& environment, const OpenLog& request,
+                                              const LogFiles& files,
+                                              const std::optional<log::EpochCache>& saved) {
+  if ((request.only_copy && MUTANT("X4")) || MUTANT("D13")) co_return request.log_start;
+  const Offset first_base = files.first_base();
+  Offset confirmed = request.log_start;
+  if (const auto first = saved ? saved->earliest() : std::nullopt) {
+    // Below the first segment of a tiered log, a start that is too high deletes remote records.
+    const bool is_remote = request.options->tiering.is_enabled && request.log_start != first_base;
+    confirmed = std::max(first->start_offset, is_remote ? Offset(0) : first_base);
+  } else if (!saved && request.log_start > first_base && !MUTANT("SEG8")) {
+    CO_TRY(const bool is_file_lost, co_await has_leader_epochs(environment, files));
+    CO_TRY(const Offset copy, co_await read_saved_start(environment.disk, files));
+    if (is_file_lost) confirmed = std::max(copy, first_base);
   }
-  const Offset next = files.first_base();
-  if (std::max(missing, request.log_start) >= next) co_return Result<>();
-  std::string name = files.path(log::file_name(missing, log::FileKind::segment));
-  CO_TRY(co_await runtime::write_file(disk, std::move(name), Bytes(), runtime::Durability::synced));
-  CO_TRY(co_await disk.sync_directory(files.directory()));
-  const std::shared_ptr<Segment> empty = files.fresh_segment(missing);
-  empty->entry_synced = empty->rolled = true;
-  files.add(empty);
-  files.damage().add({.segment = missing, .first = missing, .next = next});
-  co_return Result<>();
+  if (request.log_start <= confirmed) co_return request.log_start;
+  logging::warn(
+      "ignoring a log start offset that the leader epochs do not confirm: partition={} start={} "
+      "confirmed={}",
+      request.partition, request.log_start, confirmed);
+  co_return confirmed;
 }
 
 runtime::Task<Result<CleanEnd>> read_clean_end(Environment& environment, const OpenLog& request,

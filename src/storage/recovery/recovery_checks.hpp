@@ -20,11 +20,13 @@ void read_loss_marker(const std::set<std::string, std::less<>>& names, LogDamage
 /// Does nothing for the metadata log or an only copy, which no other replica can replace.
 runtime::Task<Result<>> mark_loss(runtime::Disk& disk, const OpenLog& request, LogFiles& files);
 
-/// If `missing`, the base offset of a segment without a file, lies before the first segment, an
-/// empty one takes its place, and the gap is repaired. Otherwise the log start offset would
-/// advance, and the other replicas would delete their copies once this one leads.
-runtime::Task<Result<>> keep_log_start(runtime::Disk& disk, const OpenLog& request, LogFiles& files,
-                                       Offset missing);
+/// The checkpointed log start offset, as far as the leader epoch checkpoint `saved`, or without
+/// that the saved start, confirms it. A corrupt digit would delete records, on all replicas once
+/// this one leads. A start that is too low only shows deleted records again, until the leader
+/// corrects it.
+runtime::Task<Result<Offset>> confirmed_start(Environment& environment, const OpenLog& request,
+                                              const LogFiles& files,
+                                              const std::optional<log::EpochCache>& saved);
 
 struct CleanEnd {
   Offset end;

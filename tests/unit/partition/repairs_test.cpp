@@ -25,7 +25,7 @@ struct OtherReplica {
     auto& served = response.responses.emplace_back().partitions.emplace_back();
     if (corrupt.contains(number)) {
       served.error_code = ErrorCode::kafka_storage_error;
-    } else if (number > end) {
+    } else if (number < begin || number > end) {
       served.error_code = ErrorCode::offset_out_of_range;
     } else if (number == end) {
       served.records.emplace();
@@ -82,6 +82,7 @@ struct OtherReplica {
   }
 
   std::set<int> corrupt, missing;  // numbers of batches
+  int begin = 0;                   // the first batch of its log
   int end = 12;                    // the number of batches in its log
   char fill = 'v';
   int fetches = 0;
@@ -208,6 +209,31 @@ TEST_F(RepairsTest, rebuilds_from_missing_offsets_that_an_in_sync_replica_has) {
   leader.missing = {3};
   scrub_and_wait();
   EXPECT_EQ(rebuilt_from, std::vector{Offset(6)});
+}
+
+TEST_F(RepairsTest, rebuilds_a_lost_segment_whose_first_records_the_others_have_compacted_SEG11) {
+  stage.options.cleaning.compact = true;
+  fill();
+  restart_with(file_of(4), {});
+  start();
+  leader.missing = follower.missing = {4, 5, 6};
+  repairs->submit(partition);
+  scrub_and_wait();
+  EXPECT_EQ(rebuilt_from, std::vector{Offset(0)});
+}
+
+TEST_F(RepairsTest, accepts_a_lost_segment_that_the_others_have_deleted_or_compacted) {
+  stage.options.cleaning.compact = true;
+  fill();
+  restart_with(file_of(4), {});
+  start();
+  leader.begin = 8;
+  follower.missing = {4, 5, 6, 7};
+  ASSERT_TRUE(log().damage().has_lost_segment());
+  repairs->submit(partition);
+  scrub_and_wait();
+  EXPECT_TRUE(rebuilt_from.empty());
+  EXPECT_TRUE(scrub().empty());
 }
 
 TEST_F(RepairsTest, accepts_a_gap_that_all_replicas_have) {

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+// A lost segment is not taken for retention or compaction, and neither is taken for a loss.
+#include "src/storage/log/lost_segment.hpp"
+
+#include <bit>
+
+#include <cairn/log/index.hpp>
+
+#include "cleaner_stage.hpp"
+#include "corruption_stage.hpp"
+
+namespace cairn::storage::testing::lost_segment_test {
+
+using log::FileKind;
+using Ranges = std::vector<CorruptRange>;
+
+const std::string list_file = "/data/topic-0/cairn-segments";
+
+class LostSegment : public ::testing::Test, protected CorruptibleLog {
+ protected:
+  void TearDown() override { stage.machine().faults() = {}; }
+
+  void fill_compacted() {
+    stage.options = compacted();
+    fill();
+  }
+  void remove(const std::string& path) { ASSERT_TRUE(stage.run(disk().remove(path))); }
+  void remove_all_of(int batch) {
+    for (const FileKind kind : {FileKind::segment, FileKind::offset_index, FileKind::time_index}) {
+      remove(file_of(batch, kind));
+    }
+  }
+  void restart(Offset log_start = Offset(0)) {
+    stage.kill();
+    stage.boot();
+    ASSERT_TRUE(stage.open(Offset(0), log_start));
+    log().set_high_watermark(log().log_end());
+  }
+  /// The range survives the scrub and a power loss, and the later records stay.
+  void expect_lost(std::int64_t first, std::int64_t next) {
+    for (int life = 0; life < 2; ++life) {
+      restart();
+      EXPECT_EQ(log().damage().first_corrupt(), Offset(first));
+      EXPECT_EQ(scrub(), Ranges{lost_range(Offset(first), Offset(next))});
+      EXPECT_EQ(log().log_start(), Offset(0));
+      EXPECT_EQ(log().log_end(), Offset(24));
+      EXPECT_FALSE(
+          stage.run(log().read({.offset = Offset(first), .missing = MissingOffsets::fail})));
+      stage.crash();
+      stage.boot();
+    }
+    restart();
+  }
+  runtime::Disk& disk() { return stage.process().disk(); }
+};
+
+TEST_F(LostSegment, at_the_start_is_found_after_a_crash_without_its_indexes_SEG1) {
+  fill();
+  remove_all_of(0);
+  expect_lost(0, 8);
+}
+
+TEST_F(LostSegment, of_a_compacted_log_is_found_by_its_indexes_SEG3) {
+  fill_compacted();
+  remove(list_file);
+  remove(file_of(4));
+  expect_lost(8, 16);
+}
+
+TEST_F(LostSegment, that_was_emptied_is_found_by_its_indexes_SEG3) {
+  fill_compacted();
+  remove(list_file);
+  stage.machine().damage(file_of(4), {});
+  expect_lost(8, 16);
+}
+
+TEST_F(LostSegment, that_was_shortened_is_found_by_its_indexes_SEG3) {
+  fill_compacted();
+  stage.machine().damage(file_of(4), batches(4, 7));
+  expect_lost(14, 16);
+}
+
+TEST_F(LostSegment, without_any_file_is_found_by_the_list_SEG4) {
+  fill_compacted();
+  remove_all_of(4);
+  expect_lost(8, 16);
+}
+
+TEST_F(LostSegment, of_an_upgraded_log_is_found_by_the_list_SEG4) {
+  fill_compacted();
+  remove(list_file);
+  restart();
+  remove_all_of(4);
+  expect_lost(8, 16);
+}
+
+TEST_F(LostSegment, holds_back_the_cleaner_SEG7) {
+  fill_compacted();
+  remove_all_of(4);
+  restart();
+  ASSERT_TRUE(stage.run(log().flush()));
+  EXPECT_FALSE(stage.run(clean_now(stage.environment(), stage.log())));
+  expect_lost(8, 16);
+}
+
+TEST_F(LostSegment, is_forgotten_after_a_rebuild) {
+  fill_compacted();
+  remove_all_of(4);
+  restart();
+  ASSERT_TRUE(stage.run(log().discard_from(Offset(0))));
+  EXPECT_FALSE(stage.exists(missing_marker_name(Offset(8))));
+  restart();
+  EXPECT_FALSE(log().damage().first_corrupt());
+}
+
+TEST_F(LostSegment, is_forgotten_if_its_file_is_restored) {
+  fill_compacted();
+  remove(file_of(4));
+  restart();
+  stage.machine().damage(file_of(4), batches(4, 8));
+  restart();
+  EXPECT_EQ(scrub(), Ranges());
+  EXPECT_EQ(served(), batches(0, 12));
+}
+
+TEST_F(LostSegment, is_found_by_the_scrub_while_its_file_is_open_SEG9) {
+  fill();
+  ASSERT_EQ(served(), batches(0, 12));
+  remove(file_of(4));
+  EXPECT_EQ(scrub(), Ranges{lost_range(Offset(8), Offset(16))});
+  expect_lost(8, 16);
+}
+
+TEST_F(LostSegment, that_is_active_takes_the_directory_offline_SEG9) {
+  fill();
+  remove(file_of(8));
+  EXPECT_FALSE(stage.run(verify_batches(log(), Offset(16), 1'000)));
+  EXPECT_FALSE(stage.health().online());
+}
+
+TEST_F(LostSegment, leader_epochs_leave_the_checkpointed_log_start_unconfirmed_SEG8) {
+  fill();
+  remove("/data/topic-0/leader-epoch-checkpoint");
+  restart(Offset(20));
+  EXPECT_EQ(log().log_start(), Offset(0));
+}
+
+TEST_F(LostSegment, leader_epochs_do_not_undo_a_deletion_of_records) {
+  fill();
+  ASSERT_TRUE(stage.run(log().advance_log_start(Offset(3))));
+  remove("/data/topic-0/leader-epoch-checkpoint");
+  restart(Offset(20));
+  EXPECT_EQ(log().log_start(), Offset(3));
+}
+
+TEST(TimeIndex, with_a_lowered_last_timestamp_expires_no_segment_SEG10) {
+  Stage stage;
+  stage.options.index_interval_bytes = 1;
+  stage.options.retention.retention_ms = 3'600'000;
+  ASSERT_TRUE(stage.open());
+  for (const std::int64_t time : {stage.environment().now_ms(), std::int64_t{5}, std::int64_t{5}}) {
+    ASSERT_TRUE(stage.append(make_batch({.timestamp = time})));
+  }
+  ASSERT_TRUE(stage.run(stage.log()->roll()));
+  stage.reopen();
+  const std::string index = "/data/topic-0/00000000000000000000.timeindex";
+  Bytes content = stage.machine().content(index).value();
+  ASSERT_EQ(content.size(), log::TimeIndex::entry_size);
+  const auto timestamp = load_big_endian<std::uint64_t>(content.data());
+  store_big_endian(content.data(), timestamp ^ std::bit_floor(timestamp));
+  stage.machine().damage(index, content);
+  stage.log()->set_high_watermark(Offset(3));
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
+}
+
+/// Stops `operation` at each of its disk operations in turn, by a kill and by a power loss.
+template <class Prepare, class Operation>
+void expect_no_loss_after_any_crash(Prepare prepare, Operation operation) {
+  bool is_done = false;
+  for (int step = 0; !is_done; ++step) {
+    Stage stage(static_cast<std::uint64_t>(step) + 1);
+    prepare(stage);
+    ASSERT_TRUE(stage.open());
+    fill(stage, stage.log());
+    int left = step / 2;
+    stage.machine().faults().fails = [&](std::string_view, const std::string&) {
+      return left-- <= 0;
+    };
+    is_done = stage.run(operation(stage)).has_value() && step % 2 == 1;
+    step % 2 == 0 ? stage.kill() : stage.crash();
+    stage.machine().faults() = {};
+    for (int life = 0; life < 2; ++life) {
+      stage.boot();
+      ASSERT_TRUE(stage.open());
+      EXPECT_FALSE(stage.log()->damage().first_corrupt()) << "step " << step;
+      stage.crash();
+    }
+  }
+}
+
+TEST(NoLostSegment, after_a_crash_of_retention_SEG2) {
+  expect_no_loss_after_any_crash([](Stage& stage) { stage.options.retention.retention_ms = 1; },
+                                 [](Stage& stage) { return stage.log()->delete_old_segments(); });
+}
+
+TEST(NoLostSegment, after_a_crash_of_the_cleaner_SEG6) {
+  // The first two segments become an empty one.
+  expect_no_loss_after_any_crash(
+      [](Stage& stage) {
+        stage.options = compacted();
+        stage.options.roll.segment_bytes = 200;
+      },
+      [](Stage& stage) { return clean_now(stage.environment(), stage.log()); });
+}
+
+TEST(NoLostSegment, after_a_crash_of_a_restart_at_a_higher_offset) {
+  expect_no_loss_after_any_crash(
+      [](Stage& stage) { stage.options = compacted(); },
+      [](Stage& stage) { return stage.log()->truncate_fully_and_start_at(Offset(100)); });
+}
+
+}  // namespace cairn::storage::testing::lost_segment_test
