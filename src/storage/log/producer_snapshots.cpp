@@ -67,7 +67,7 @@ runtime::Task<Result<>> ProducerSnapshots::write_durably(std::string directory, 
   const Result<> synced = co_await sync(directory, at);
   if (synced || !runtime::is_not_found(synced.error())) co_return synced;
   // A reader was still removing an invalid snapshot of the same name.
-  std::erase(offsets_, at);
+  removals_ += std::erase(offsets_, at);  // so that the reader does not remove the new one too
   CO_TRY(co_await write(directory, std::move(entries), at));
   co_return co_await sync(std::move(directory), at);
 }
