@@ -190,9 +190,6 @@ runtime::Task<Result<>> RemoteWriter::append_all(std::vector<SegmentEvent> event
 runtime::Task<Result<>> RemoteWriter::finish_deletion(std::vector<SegmentEvent> segments) {
   // While the store fails, each call costs the retries of one segment.
   for (std::size_t next = 0; next < segments.size();) {
-    if (next > 1) {
-      CO_TRY(co_await monitor_.check_owner());
-    }
     const std::size_t end = std::min(next == 0 ? 1 : next + deletions_per_step, segments.size());
     std::vector<SegmentEvent> step;
     for (; next < end; ++next) step.push_back(std::move(segments[next]));
@@ -214,6 +211,10 @@ runtime::Task<Result<>> RemoteWriter::remove_step(std::vector<SegmentEvent> segm
     if (outcomes[i] || MUTANT("U14"))
       finished.push_back(update(segments[i], SegmentState::delete_finished));
     if (!outcomes[i]) outcome = outcomes[i];
+  }
+  // The deletion of a missing object succeeds, also in a store that has just been replaced.
+  if (!finished.empty() && !MUTANT("REP3")) {
+    CO_TRY(co_await monitor_.check_owner());
   }
   if (!finished.empty()) {
     CO_TRY(co_await feeds_.append(std::move(finished)));

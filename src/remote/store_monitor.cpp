@@ -86,8 +86,12 @@ runtime::Task<Result<>> StoreMonitor::check_working() {
 
 runtime::Task<Result<>> StoreMonitor::check_writable() {
   if (!co_await has_probed_.wait()) co_return was_cancelled();
-  // A folder accepts writes even after its mount has gone.
-  if (written_ && status_.url.starts_with("file:")) co_return co_await check_owner();
+  // An emptied store accepts writes. Requests to a bucket are billed, so its uploads share a read.
+  constexpr Duration shared_for = std::chrono::seconds(1);
+  const bool is_confirmed = !status_.url.starts_with("file:") &&
+                            owner_.ownership() == Ownership::own && confirmed_at_ &&
+                            clock_.now() < *confirmed_at_ + shared_for;
+  if (written_ && !is_confirmed) co_return co_await check_owner();
   co_return written_;
 }
 
@@ -97,7 +101,10 @@ runtime::Task<Result<>> StoreMonitor::check_owner() {
     note(ownership.error());
     co_return std::unexpected(ownership.error());
   }
-  if (*ownership == Ownership::own) co_return Result<>();
+  if (*ownership == Ownership::own) {
+    confirmed_at_ = clock_.now();
+    co_return Result<>();
+  }
   written_ = not_the_owner();
   suspected_.set();
   co_return written_;
@@ -122,7 +129,9 @@ runtime::Task<Result<>> StoreMonitor::probe() {
 
 void StoreMonitor::publish(const Result<>& probed) {
   const std::string error = probed ? "" : probed.error().message();
-  if (error == status_.error) return;
+  const bool has_lost_mark = !probed && owner_.has_lost_mark();
+  if (error == status_.error && has_lost_mark == status_.has_lost_mark) return;
+  status_.has_lost_mark = has_lost_mark;
   if (probed) {
     logging::info("remote storage {} works again", status_.url);
     status_.failing_since = no_timestamp;

@@ -46,7 +46,7 @@ class StoreMonitor {
   status::RemoteStore status_;
   Result<> written_;
   std::string suspicion_, last_suspicion_;
-  std::optional<Instant> foreign_since_;
+  std::optional<Instant> foreign_since_, confirmed_at_;
   runtime::Latch has_probed_;
   runtime::Event suspected_, examined_;
   /// Numbers of examinations: the last that has begun, that has ended, and that a caller awaits.

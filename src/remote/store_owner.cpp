@@ -13,6 +13,23 @@ namespace {
 
 constexpr const char* history_file = "/cairn-store-owner";
 
+std::unexpected<Error> lost_mark(std::string_view key, std::string_view denial) {
+  return store_failure(fmt::format(
+      "the owner mark {} {}{}; the store may be emptied, replaced or not mounted, so nothing is "
+      "uploaded or deleted; restore the mount or the objects, or run `cairn tiering claim` if the "
+      "objects are lost for good",
+      key, denial.empty() ? "has vanished" : "can no longer be read: ", denial));
+}
+
+/// Whether the broker's previous process may have used another store.
+bool is_new_to(const std::optional<tiering::OwnerMark>& mark, const tiering::Claimant& claimant) {
+  const std::vector<tiering::MarkedBroker>& starts = claimant.history.brokers;
+  if (starts.empty()) return !mark;
+  if (starts.back().site.value_or(tiering::Site()).folder != required(claimant.self.site).folder)
+    return true;
+  return mark && tiering::expects_mark(claimant) && !tiering::has_site_of(*mark, claimant.self.id);
+}
+
 }  // namespace
 
 StoreOwner::StoreOwner(const RemoteSeams& seams, ObjectStore& store,
@@ -56,21 +73,20 @@ runtime::Task<Result<Ownership>> StoreOwner::confirm() {
   co_return outcome_;
 }
 
-/// Without s3:ListBucket, S3 denies the read of a missing object. An owner replaces such a mark,
-/// and a corrupt one, but counts as the owner only once it can read its own.
+/// Without s3:ListBucket, S3 denies the read of a missing object. An owner writes its first mark
+/// then, and replaces a corrupt one, but counts as the owner only once it can read its own.
 runtime::Task<Result<Ownership>> StoreOwner::examine() {
   Result<tiering::OwnerMark> read = co_await read_mark();
   const bool is_missing = !read && runtime::is_not_found(read.error());
   const bool is_denied = !read && read.error().cause == Cause::refused;
   const bool is_corrupt = code_of(read) == ErrorCode::corrupt_message;
-  const bool may_replace = is_denied || (is_corrupt && ownership_ == Ownership::own);
-  if (is_corrupt && !may_replace) {
+  if (is_corrupt && ownership() != Ownership::own) {
     co_return store_failure(
         fmt::format("the owner mark {} cannot be read: {}; stop all other copies of this cluster, "
                     "and delete it",
                     key_, read.error().message()));
   }
-  if (!read && !is_missing && !may_replace) co_return std::unexpected(read.error());
+  if (!read && !is_missing && !is_denied && !is_corrupt) co_return std::unexpected(read.error());
   if (const Result<> known = tiering::check_unmarked_store(claimant_); !read && !known) {
     co_return store_failure(fmt::format(
         "the store has no readable owner mark, and {}{} cannot be read: {}; check {} and the "
@@ -87,28 +103,29 @@ runtime::Task<Result<Ownership>> StoreOwner::examine() {
                     "in {} if the objects are lost",
                     *mount, config::remote_url_key));
   }
-  if (ownership_ == Ownership::unknown && was_tiered_) {
-    const std::vector<tiering::MarkedBroker>& starts = claimant_.history.brokers;
-    is_unfamiliar_ =
-        is_unfamiliar_ || (starts.empty() ? !read
-                                          : starts.back().site.value_or(tiering::Site()).folder !=
-                                                required(claimant_.self.site).folder);
+  const std::optional<tiering::OwnerMark> found = read ? std::optional(*read) : std::nullopt;
+  const bool owns = tiering::owns_store(found, claimant_);
+  const bool is_lost = (found || owns) && !is_corrupt && tiering::is_mark_lost(found, claimant_);
+  if (std::exchange(claimant_.has_lost_mark, is_lost) && !is_lost) ++store_generation_;
+  if (is_lost) {
+    required(claimant_.self.site).mount.clear();  // the right folder may lie on another one
+    co_return lost_mark(key_, is_denied ? read.error().message() : "");
   }
+  if (ownership_ == Ownership::unknown && was_tiered_ && is_new_to(found, claimant_))
+    is_unfamiliar_ = true;
   is_settled_ = true;
   renewal_ = {};
   if (read) mark_ = *read;
-  if (!tiering::owns_store(read ? std::optional(*read) : std::nullopt, claimant_)) {
+  if (!owns) {
     if (read) claimant_.has_seen_other_owner = true;
     co_return Ownership::foreign;
   }
   claimant_.has_seen_other_owner = false;
+  if (read) claimant_.marked_claim = read->claim;
   co_await record_start();
   renewal_ = co_await renew(read.has_value());
-  // A full store takes no first mark, and needs deletions. But if a mark has vanished and cannot be
-  // replaced, a proxy may be responding with 404 to everything, and deletions would seem to
-  // succeed.
-  const bool has_vanished = !renewal_ && !mark_.brokers.empty() && !MUTANT("U33");
-  if (read || (is_missing && !has_vanished)) co_return Ownership::own;
+  // A full store takes no first mark, and needs deletions.
+  if (read || is_missing) co_return Ownership::own;
   CO_TRY(renewal_);
   read = co_await read_mark();
   if (!read) co_return store_failure(read.error().message());
@@ -176,8 +193,8 @@ runtime::Task<Result<>> StoreOwner::renew(bool is_present) {
   if (renewed.claim > mark_.claim && is_present)
     logging::info("this cluster has taken over remote storage from {}", describe_owner(mark_));
   // The mark that another broker has written into an emptied store lacks this broker's site.
-  const auto own = std::ranges::find(mark_.brokers, claimant_.self.id, &tiering::MarkedBroker::id);
-  if (!is_present || own == mark_.brokers.end() || !own->site) ++store_generation_;
+  if (!is_present || !tiering::has_site_of(mark_, claimant_.self.id)) ++store_generation_;
+  claimant_.marked_claim = renewed.claim;
   mark_ = std::move(renewed);
   co_return Result<>();
 }

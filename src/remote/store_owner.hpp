@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads and renews the store's owner mark (tiering/ownership.hpp), and keeps the broker's own
 // starts in a local file. Invariants: a broker that is not an owner writes nothing to the store; a
-// start is on the local disk before the mark names it. Owner: the StoreMonitor.
+// start is on the local disk before the mark names it; only a claim replaces a mark that has
+// vanished. Owner: the StoreMonitor.
 #pragma once
 
 #include <cairn/metadata/image.hpp>
@@ -23,8 +24,9 @@ class StoreOwner {
   /// Reads the mark after the call has begun, and renews it. Concurrent callers share a read.
   runtime::Task<Result<Ownership>> confirm();
 
-  /// These describe the last read that succeeded.
-  Ownership ownership() const { return ownership_; }
+  /// These describe the last read that succeeded, or that found the mark lost.
+  Ownership ownership() const { return has_lost_mark() ? Ownership::unknown : ownership_; }
+  bool has_lost_mark() const { return claimant_.has_lost_mark; }
   const tiering::OwnerMark& mark() const { return mark_; }
   std::uint64_t store_generation() const { return store_generation_; }
   /// Whether this process is the broker's first with this store, in a cluster that was tiered

@@ -132,7 +132,7 @@ void fields(Is<RemoteStore> auto& store, auto& field) {
   field("url", store.url)("error", store.error)("failing_since", store.failing_since);
   field("remote_bytes", store.remote_bytes)("backlog_segments", store.backlog_segments);
   field("backlog_bytes", store.backlog_bytes)("other_owner", store.other_owner);
-  field("claim", store.claim);
+  field("claim", store.claim)("has_lost_mark", store.has_lost_mark);
 }
 void fields(Is<TieredPartition> auto& one, auto& field) {
   fields(one.partition, field);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -44,6 +45,7 @@ void write_marked_broker(Json& json, const MarkedBroker& broker) {
   json.begin_object().field("id", broker.id.value()).field("epoch", broker.epoch.value());
   json.field("incarnation", broker.incarnation.text());
   json.field("recorded_start", broker.recorded_start.text());
+  if (broker.awaits_mark) json.field("awaits_mark", true);
   if (broker.site) {
     json.key("site").begin_object();
     json.field("birth", broker.site->birth).field("file", broker.site->file);
@@ -60,7 +62,8 @@ MarkedBroker read_marked_broker(const nlohmann::json& json) {
       .id = BrokerId(static_cast<std::int32_t>(json_number(json_field(json, "id")).value_or(-1))),
       .epoch = BrokerEpoch(json_number(json_field(json, "epoch")).value_or(-1)),
       .incarnation = Uuid::parse(json_text(json, "incarnation")).value_or(Uuid()),
-      .recorded_start = Uuid::parse(json_text(json, "recorded_start")).value_or(Uuid())};
+      .recorded_start = Uuid::parse(json_text(json, "recorded_start")).value_or(Uuid()),
+      .awaits_mark = json_field(json, "awaits_mark") == true};
   const nlohmann::json& site = json_field(json, "site");
   if (!site.is_object()) return broker;
   broker.site = Site{.birth = json_text(site, "birth"),
@@ -82,6 +85,30 @@ std::string checksum_line(std::string_view json) {
 Result<> check_unmarked_store(const Claimant& claimant) {
   if (!claimant.history_error || MUTANT("U32")) return {};
   return std::unexpected(*claimant.history_error);
+}
+
+bool expects_mark(const Claimant& claimant) {
+  if (claimant.marked_claim) return claimant.claim <= *claimant.marked_claim;
+  if (claimant.claim > claimant.history.claim || MUTANT("REP1")) return false;
+  const std::string folder = claimant.self.site.value_or(Site()).folder;
+  for (const MarkedBroker& start : claimant.history.brokers | std::views::reverse) {
+    if (start.site && start.site->folder == folder) return !start.awaits_mark;
+  }
+  return false;
+}
+
+bool has_site_of(const OwnerMark& mark, BrokerId id) {
+  const auto named = std::ranges::find(mark.brokers, id, &MarkedBroker::id);
+  return named != mark.brokers.end() && named->site;
+}
+
+/// A new broker cannot know that the store had a mark, and writes one. That does not end the loss.
+/// A missing site alone proves nothing, because concurrent writes of the mark replace each other.
+bool is_mark_lost(const std::optional<OwnerMark>& mark, const Claimant& claimant) {
+  if (!expects_mark(claimant) || MUTANT("U33")) return false;
+  if (!mark) return true;
+  if (mark->claim > claimant.claim) return false;  // the store has another owner
+  return claimant.has_lost_mark && !has_site_of(*mark, claimant.self.id) && !MUTANT("REP2");
 }
 
 bool owns_store(const std::optional<OwnerMark>& mark, const Claimant& claimant) {
@@ -114,7 +141,8 @@ OwnerMark extended_history(const Claimant& claimant) {
   if (!starts.empty() && starts.back().incarnation == claimant.self.incarnation) starts.pop_back();
   starts.push_back({.id = claimant.self.id,
                     .incarnation = claimant.self.incarnation,
-                    .site = claimant.self.site});
+                    .site = claimant.self.site,
+                    .awaits_mark = claimant.marked_claim != claimant.claim});
   if (starts.size() > most_recorded_starts) starts.erase(starts.begin());
   return history;
 }

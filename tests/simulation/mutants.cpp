@@ -223,7 +223,7 @@ constexpr std::array all_mutants{
     Mutant{"U30", RunKind::other, "only complete metadata proves that nothing was uploaded"},
     Mutant{"U31", RunKind::other, "an object is blamed only after the store's probe has passed"},
     Mutant{"U32", RunKind::other, "a broker without its history takes no unmarked store"},
-    Mutant{"U33", RunKind::other, "nothing is deleted while a vanished mark cannot be replaced"},
+    Mutant{"U33", RunKind::other, "a store whose owner mark has vanished is not used"},
     Mutant{"Z1", RunKind::other, "a truncation does not reach pages that a socket refers to"},
     Mutant{"Z2", RunKind::other, "a rolled segment that was modified is checksummed again"},
     Mutant{"Z3", RunKind::other, "bytes that left the page cache are checksummed again"},

@@ -201,7 +201,8 @@ struct RemoteStore {
   std::int64_t remote_bytes = 0, backlog_segments = 0, backlog_bytes = 0;
   /// The copy of the cluster that owns the store; empty if it is this one, or is not known yet.
   std::string other_owner = {};
-  std::int64_t claim = -1;  // of the owner; -1 until the broker has read or written the mark
+  std::int64_t claim = -1;     // of the owner; -1 until the broker has read or written the mark
+  bool has_lost_mark = false;  // the store fails until the mark is back, or until a claim
 };
 
 /// A tiered replica that leads or fails. Only a leader knows the remote sizes and the backlog,

@@ -35,6 +35,8 @@ struct MarkedBroker {
   /// Written by the broker itself: its place, and the latest start that its disk records.
   std::optional<Site> site = {};
   Uuid recorded_start = {};
+  /// Only in a history: the store did not have the mark yet, so it may still have none.
+  bool awaits_mark = false;
 
   bool operator==(const MarkedBroker&) const = default;
 };
@@ -56,11 +58,22 @@ struct Claimant {
   bool has_seen_other_owner = false;
   /// Why `history` is unknown. A file that was never written is an empty history, and no error.
   std::optional<Error> history_error = {};
+  /// The claim in the last mark that this process has read or written as an owner.
+  std::optional<std::int64_t> marked_claim = {};
+  bool has_lost_mark = false;  // the last result of is_mark_lost()
 };
 
 /// A store without a mark may be new, or hidden by a missing mount, or another copy's. Only the
 /// history tells these apart.
 Result<> check_unmarked_store(const Claimant& claimant);
+
+/// Whether the broker has seen its mark in this store, and no claim has been made since.
+bool expects_mark(const Claimant& claimant);
+/// Whether the broker itself has written to the mark, or to one from which it descends.
+bool has_site_of(const OwnerMark& mark, BrokerId id);
+/// Whether the store has lost the expected mark, and so may be emptied, replaced or hidden. `mark`
+/// is unset if the store has none.
+bool is_mark_lost(const std::optional<OwnerMark>& mark, const Claimant& claimant);
 
 /// `mark` is unset if the store has none.
 bool owns_store(const std::optional<OwnerMark>& mark, const Claimant& claimant);

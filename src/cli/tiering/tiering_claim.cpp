@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn tiering claim: makes this copy of a cluster the owner of its remote store.
+// cairn tiering claim: makes this cluster the owner of a store with another mark, or a lost one.
 #include <algorithm>
 
 #include <cairn/base/text.hpp>
@@ -18,14 +18,16 @@ struct ClaimArguments {
 
 using Stores = std::map<BrokerId, status::RemoteStore>;
 
-/// Waits until every broker has read a mark with at least that claim.
+/// Waits until every broker has read a mark with at least that claim. With a claim of 0, a broker
+/// may also have found that the mark is lost.
 runtime::Task<Result<Stores>> await_claim(Session& session, client::Admin& admin,
                                           std::int64_t claim) {
   runtime::Clock& clock = session.shard.clock();
   for (const Instant deadline = clock.now() + std::chrono::seconds(30);;) {
     CO_TRY(Stores stores, co_await query_stores(admin));
-    const auto late =
-        std::ranges::find_if(stores, [claim](const auto& one) { return one.second.claim < claim; });
+    const auto late = std::ranges::find_if(stores, [claim](const auto& one) {
+      return one.second.has_lost_mark ? claim > 0 : one.second.claim < claim;
+    });
     if (late == stores.end()) co_return stores;
     if (clock.now() >= deadline || session.stop.is_set()) {
       const std::string& error = late->second.error;
@@ -62,6 +64,13 @@ void print_claim(const Globals& globals, const status::RemoteStore& store,
     Json json;
     json.begin_object().field("result", result).field("url", store.url);
     Printer().line(json.field("previous_owner", store.other_owner).end_object().text());
+  } else if (store.has_lost_mark && result == "planned") {
+    say("{} has lost its owner mark, so it may be emptied, replaced or not mounted\n"
+        "after `cairn tiering claim`, the brokers upload to it and delete local segments again; "
+        "records whose objects it lacks stay unreadable\n",
+        url);
+  } else if (store.has_lost_mark) {
+    say("this cluster now owns {}; `cairn doctor` reports the records that it lacks\n", url);
   } else if (store.other_owner.empty()) {
     say("this cluster already owns {}\n", url);
   } else if (result == "planned") {
@@ -81,11 +90,13 @@ runtime::Task<int> claim_store(Session& session, Globals globals, ClaimArguments
   status::RemoteStore shown = stores->begin()->second;
   std::int64_t claim = to_timestamp(session.shard.clock().wall());
   for (const auto& [id, store] : *stores) {
-    if (!store.other_owner.empty()) shown = store;
+    if (!store.other_owner.empty() || (store.has_lost_mark && shown.other_owner.empty()))
+      shown = store;
     claim = std::max(claim, std::min(store.claim, INT64_MAX - 1) + 1);
   }
-  if (shown.other_owner.empty() || arguments.dry_run) {
-    print_claim(globals, shown, shown.other_owner.empty() ? "unchanged" : "planned");
+  const bool is_needed = !shown.other_owner.empty() || shown.has_lost_mark;
+  if (!is_needed || arguments.dry_run) {
+    print_claim(globals, shown, is_needed ? "planned" : "unchanged");
     co_return 0;
   }
   const Result<> noted = co_await note_foreign_period(admin, shown.claim, claim);
@@ -106,7 +117,7 @@ void add_tiering_claim(CLI::App& tiering, Program& program) {
   auto arguments = std::make_shared<ClaimArguments>();
   auto* command = add_command(tiering, "claim",
                               "Let a restored or moved cluster change its remote store, once the "
-                              "original has stopped for good",
+                              "original has stopped for good, or accept a store that was emptied",
                               "cairn tiering claim --dry-run\n  cairn tiering claim");
   command->add_flag("-n,--dry-run", arguments->dry_run, "Print the owner, and change nothing");
   add_json(*command, program);

@@ -138,6 +138,8 @@ def test_an_emptied_bucket_is_reported_before_a_consumer_reads_it(s3, cluster, c
     use_store(cluster, s3.url)
     TieredTopic(cluster, cli).fill(250)
     s3.objects.clear()
+    Operator(cluster.bootstrap).expect("", "remote_storage_failing", "has vanished")
+    cli("tiering", "claim")
     Operator(cluster.bootstrap).expect("", "remote_partition_failing", "offsets 0 to 99", "the store may be the wrong one")
 
 

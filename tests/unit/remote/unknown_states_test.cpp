@@ -43,16 +43,24 @@ class LaggingTopic final : public MetadataTopic {
   std::vector<Bytes> batches_;
 };
 
-/// It accepts all writes and has no objects, unless `status` is set.
-class EmptyServer final : public runtime::HttpClient {
+/// It keeps its objects in memory, unless `status` is set.
+class MemoryServer final : public runtime::HttpClient {
  public:
-  explicit EmptyServer(runtime::Clock& clock) : clock_(clock) {}
+  explicit MemoryServer(runtime::Clock& clock) : clock_(clock) {}
   Task<Result<runtime::HttpReply>> send(const runtime::HttpCall& call) override {
     co_await clock_.sleep_for(delay);
-    co_return runtime::HttpReply{.status = status.value_or(call.method == "GET" ? 404 : 200)};
+    if (call.method == "DELETE" && is_emptied_by_deletion) objects.clear();
+    if (status) co_return runtime::HttpReply{.status = *status};
+    if (call.method == "PUT") objects[call.url] = Bytes(call.body.begin(), call.body.end());
+    if (call.method == "DELETE") objects.erase(call.url);
+    if (call.method != "GET") co_return runtime::HttpReply{.status = 200};
+    if (!objects.contains(call.url)) co_return runtime::HttpReply{.status = 404};
+    co_return runtime::HttpReply{.status = 200, .body = objects[call.url]};
   }
 
+  std::map<std::string, Bytes> objects;
   std::optional<int> status;
+  bool is_emptied_by_deletion = false;
   Duration delay = std::chrono::milliseconds(1);
 
  private:
@@ -97,7 +105,7 @@ class UnknownStates : public ::testing::Test {
   metadata::testing::Cluster cluster;
   const tiering::PartitionKey key{TopicId{5, 5}, PartitionIndex(0)};
   LaggingTopic topic;
-  EmptyServer server{process.shard().clock()};
+  MemoryServer server{process.shard().clock()};
   RemoteTier tier{RemoteSeams{process.shard(), process.disk(), server},
                   {.location = config::S3Location{.bucket = "bucket",
                                                   .endpoint = "https://store.invalid",
@@ -140,6 +148,31 @@ TEST_F(UnknownStates, status_404_to_every_request_does_not_prove_a_deletion_U33)
   server.status = 404;
   EXPECT_FALSE(run(tier.delete_segments({.partition = key}, tiering::Tiering::disabled)));
   EXPECT_EQ(listed_topic().value(), "deleted");
+}
+
+TEST_F(UnknownStates, an_emptied_store_is_not_used_until_it_is_claimed) {
+  simulation.run_for(std::chrono::seconds(5));
+  server.objects.clear();
+  EXPECT_FALSE(
+      run(tier.upload({.partition = key, .topic = "t", .segment = {}, .indexes = {}, .read = {}})));
+  EXPECT_THAT(run(tier.check_store()).error().message(), ::testing::HasSubstr("has vanished"));
+  EXPECT_TRUE(server.objects.empty());
+  tier.adopt(image(), {.claim = 1}, "cluster");
+  EXPECT_TRUE(run(tier.check_store()));
+}
+
+TEST_F(UnknownStates, a_deletion_in_a_store_that_was_just_replaced_is_not_done_REP3) {
+  add_event(SegmentState::copy_started);
+  add_event(SegmentState::copy_finished);
+  simulation.run_for(std::chrono::seconds(5));
+  const std::map<std::string, Bytes> right_store = server.objects;
+  server.is_emptied_by_deletion = true;
+  EXPECT_FALSE(run(tier.delete_segments({.partition = key}, tiering::Tiering::disabled)));
+  EXPECT_EQ(listed_topic().value(), "deleted");
+  server.is_emptied_by_deletion = false;
+  server.objects = right_store;
+  EXPECT_TRUE(run(tier.delete_segments({.partition = key}, tiering::Tiering::disabled)));
+  EXPECT_EQ(listed_topic().value(), std::nullopt);
 }
 
 }  // namespace

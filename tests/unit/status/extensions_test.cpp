@@ -260,9 +260,11 @@ TEST(Extensions, status_items_of_tiered_storage_are_json) {
                .backlog_segments = 4,
                .backlog_bytes = 5,
                .other_owner = "c",
-               .claim = 6},
+               .claim = 6,
+               .has_lost_mark = true},
               R"({"type":"remote_store","url":"a","error":"b","failing_since":2,"remote_bytes":3,)"
-              R"("backlog_segments":4,"backlog_bytes":5,"other_owner":"c","claim":6})");
+              R"("backlog_segments":4,"backlog_bytes":5,"other_owner":"c","claim":6,)"
+              R"("has_lost_mark":true})");
   expect_item(&Report::tiered_partitions,
               {.partition = partition,
                .log_start = Offset(2),

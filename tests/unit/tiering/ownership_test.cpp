@@ -53,6 +53,42 @@ TEST_F(StoreOwnership, of_an_unmarked_store_is_unknown_without_the_history_U32) 
   EXPECT_FALSE(check_unmarked_store(broker));
 }
 
+TEST_F(StoreOwnership, is_unknown_after_a_restart_if_the_mark_has_vanished_REP1) {
+  const auto after_restart = [this] {
+    Claimant broker = restarted(original);
+    broker.history = decode_owner_mark(encode_owner_mark(extended_history(original))).value();
+    broker.marked_claim.reset();
+    return broker;
+  };
+  EXPECT_FALSE(is_mark_lost(std::nullopt, after_restart()));  // the first write may have failed
+  original.marked_claim = 0;
+  Claimant broker = after_restart();
+  EXPECT_TRUE(is_mark_lost(std::nullopt, broker));
+  EXPECT_FALSE(is_mark_lost(mark, broker));
+  broker.self.site = Site{.folder = "/another"};
+  EXPECT_FALSE(is_mark_lost(std::nullopt, broker));
+}
+
+TEST_F(StoreOwnership, of_an_emptied_store_needs_a_claim_each_time) {
+  original.marked_claim = 0;
+  EXPECT_TRUE(is_mark_lost(std::nullopt, original));
+  original.claim = 5;
+  EXPECT_FALSE(is_mark_lost(std::nullopt, original));
+  original.marked_claim = 5;
+  EXPECT_TRUE(is_mark_lost(std::nullopt, original));
+}
+
+TEST_F(StoreOwnership, does_not_return_with_the_mark_of_a_new_broker_REP2) {
+  const Claimant newcomer{.self = {.id = BrokerId(2), .site = Site()},
+                          .registered = original.registered};
+  const OwnerMark replacement = renewed_mark({}, newcomer);
+  original.marked_claim = 0;
+  EXPECT_FALSE(is_mark_lost(replacement, original));  // its write has raced with this broker's
+  original.has_lost_mark = true;
+  EXPECT_TRUE(is_mark_lost(replacement, original));
+  EXPECT_FALSE(is_mark_lost(mark, original));
+}
+
 TEST_F(StoreOwnership, does_not_pass_to_copied_files_or_to_a_snapshot_elsewhere) {
   const std::array copies{restarted_at({"later", "inode", {"a:9092"}}),
                           restarted_at({"birth", "other device", {"b:9092"}})};
