@@ -25,13 +25,11 @@ bool drops_replica(const metadata::TopicChange& change, BrokerId self) {
 }
 
 /// An installed snapshot replaces the metadata log, which then no longer reaches back to the first
-/// record after the previous image.
+/// record after the previous image. A log that is missing or cannot be listed proves nothing.
 Task<ImageOrigin> origin_after(Offset previous, storage::LogDirectories& directories) {
   std::string path = directories.metadata_path() + "/" + std::string(log::metadata_log_directory);
   const auto entries = co_await directories.environment().disk.list(std::move(path));
-  if (!entries) {
-    co_return runtime::is_not_found(entries.error()) ? ImageOrigin::records : ImageOrigin::snapshot;
-  }
+  if (!entries) co_return MUTANT("REP4") ? ImageOrigin::records : ImageOrigin::snapshot;
   const auto reaches_back = [previous](const runtime::DirectoryEntry& entry) {
     const auto file = log::parse_file_name(entry.name);
     return file && file->kind == log::FileKind::segment && file->state == log::FileState::live &&

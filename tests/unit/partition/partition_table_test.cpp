@@ -46,6 +46,18 @@ TEST(PartitionTable, takes_nothing_of_a_deleted_topic_for_its_namesake_L37) {
   EXPECT_EQ(stage.append("topic"), 0);
 }
 
+TEST(PartitionTable, keeps_a_removed_replica_if_the_metadata_log_is_missing_REP4) {
+  testing::TableStage stage;
+  stage.create_topic("topic");
+  stage.start();
+  ASSERT_EQ(stage.append("topic"), 0);
+  stage.delete_topic("topic");
+  stage.apply();
+  stage.stage().world().run_for(std::chrono::minutes(5));
+  EXPECT_EQ(stage.table().image_origin(), ImageOrigin::snapshot);
+  EXPECT_FALSE(stage.stage().machine().files_below("/a/topic").empty());
+}
+
 // Some are ready by the time their topic's turn comes, and have no partition yet.
 TEST(PartitionTable, leaves_no_log_of_topics_that_were_deleted_while_their_logs_were_opened) {
   std::vector<std::string> names;
@@ -57,6 +69,10 @@ TEST(PartitionTable, leaves_no_log_of_topics_that_were_deleted_while_their_logs_
   stage.stop();
   stage.begin_with_closed_logs();
   stage.apply();
+  runtime::Disk& disk = stage.stage().process().disk();
+  ASSERT_TRUE(stage.stage().run(disk.create_directory("/a/__cluster_metadata-0")));
+  ASSERT_TRUE(stage.stage().run(
+      runtime::replace_file(disk, "/a/__cluster_metadata-0/00000000000000000000.log", Bytes())));
   for (const std::string& name : names) stage.delete_topic(name);
   stage.apply();
   for (const std::string& name : names) {
