@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include <cairn/base/required.hpp>
+#include <cairn/client/undecided_offsets.hpp>
+#include <cairn/config/topic_config.hpp>
 #include <cairn/survey/transaction_search.hpp>
 #include <cairn/transaction/hanging.hpp>
 
@@ -53,6 +55,25 @@ Task<Result<std::vector<OpenTransaction>>> open_in(Admin& admin, client::Partiti
     return std::pair(open.partition, open.producer.open_since);
   });
   co_return out;
+}
+
+/// A topic that is being restored returns no offsets, and accepts no transactions.
+Task<> drop_restored_topics(Admin& admin, client::UndecidedOffsets& undecided) {
+  std::vector<std::string> names, keys(1, std::string(config::import_key));
+  for (const auto& [partition, offset] : undecided) {
+    if (!offset && (names.empty() || names.back() != partition.topic))
+      names.push_back(partition.topic);
+  }
+  if (names.empty()) co_return;
+  const auto settings = co_await admin.describe_topic_configs(names, keys);
+  if (!settings) co_return;
+  const auto is_mark = [](const client::ConfigEntry& entry) {
+    return entry.name == config::import_key && !entry.value.value_or("").empty();
+  };
+  std::erase_if(undecided, [&](const auto& one) {
+    const auto entries = settings->find(one.first.topic);
+    return entries != settings->end() && std::ranges::any_of(entries->second, is_mark);
+  });
 }
 
 /// The outcome with which to end the transaction, if its coordinator will not.
@@ -130,10 +151,20 @@ Task<Result<>> forget_ended(Admin& admin, std::vector<OpenTransaction>& open,
 
 Task<Result<OpenTransactions>> find_open_transactions(Admin& admin, PartitionsByLeader where) {
   OpenTransactions out;
-  CO_TRY(const auto undecided, co_await admin.undecided_offsets(std::move(where)));
-  if (undecided.empty()) co_return out;
+  CO_TRY(auto undecided, co_await client::find_undecided(admin.cluster(), std::move(where)));
+  co_await drop_restored_topics(admin, undecided);
   client::Partitions partitions;
-  for (const auto& [partition, offset] : undecided) partitions.push_back(partition);
+  for (const auto& [partition, offset] : undecided) {
+    if (offset) {
+      partitions.push_back(partition);
+      continue;
+    }
+    const ErrorCode code = offset.error().code;
+    out.completeness =
+        fail(code, "the offsets of a partition cannot be listed",
+             fmt::format("the offsets of {} cannot be listed: {}", partition, to_string(code)));
+  }
+  if (partitions.empty()) co_return out;
   CO_TRY(out.all, co_await open_in(admin, std::move(partitions), out.completeness));
   if (out.all.empty()) co_return out;
   CO_TRY(co_await find_owners(admin, out));

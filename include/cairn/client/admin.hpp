@@ -201,7 +201,7 @@ class Admin {
   runtime::Task<Result<ProducersByPartition>> describe_producers(Partitions partitions,
                                                                  BrokerId replica = no_broker);
   /// Partitions, by leader, whose last stable offset is below the high watermark, and that offset.
-  /// Each leader is asked once; what it does not tell is left out.
+  /// It fails if the offsets of a partition are unknown; see undecided_offsets.hpp.
   runtime::Task<Result<std::map<TopicPartition, Offset>>> undecided_offsets(
       std::map<BrokerId, Partitions> by_leader);
   /// Aborts what is open under the id, waits for that, and fences its producer.

@@ -211,6 +211,8 @@ Task<int> find_hanging(Admin& admin, Given given) {
   if (!found->is_judged) {  // an unavailable coordinator may own a transaction
     co_return complain_of("Failed to list transactions", {ErrorCode::coordinator_not_available});
   }
+  if (!found->completeness)
+    co_return complain_of("Failed to describe producers", found->completeness.error());
   constexpr std::int64_t minute_ms = 60'000;
   const std::int64_t longest_ms = given.number("max-transaction-timeout").value_or(15) * minute_ms;
   const std::int64_t now_ms = to_timestamp(admin.cluster().shard().clock().wall());

@@ -174,7 +174,8 @@ Task<int> find_hanging(Session& /*session*/, Globals globals, TransactionArgumen
   Printer out(globals.json ? hanging_as_json(found->all) : hanging_as_text(found->all));
   out.flush();
   warn_of_unlisted_brokers(found->untold);
-  if (in_doubt == 0) co_return 0;
+  if (in_doubt == 0 && found->completeness) co_return 0;
+  if (in_doubt == 0) co_return report(globals, "check all partitions", found->completeness.error());
   fmt::print(stderr,
              "cairn: cannot check {} open transaction{} because a coordinator is not responding: "
              "try again later\n",

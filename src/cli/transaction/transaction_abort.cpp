@@ -115,6 +115,8 @@ Task<int> abort_at_offset(Admin& admin, Globals globals, AbortArguments argument
   where.begin()->second = {partition};
   const auto found = co_await find_open_transactions(admin, std::move(where));
   if (!found) co_return report(globals, doing, found.error());
+  if (found->all.empty() && !found->completeness)
+    co_return report(globals, doing, found->completeness.error());
   warn_of_unlisted_brokers(found->untold);
   const auto chosen = choose_open(*found, partition, Offset(required(arguments.start_offset)));
   if (!chosen) co_return decline(chosen.error().message());

@@ -2,6 +2,8 @@
 // Admin: transactional IDs, and the producer state of partitions.
 #include <algorithm>
 
+#include <cairn/base/mutant.hpp>
+#include <cairn/client/undecided_offsets.hpp>
 #include <cairn/protocol/messages/describe_producers.hpp>
 #include <cairn/protocol/messages/describe_transactions.hpp>
 #include <cairn/protocol/messages/init_producer_id.hpp>
@@ -263,43 +265,84 @@ Task<Result<ProducersByPartition>> Admin::describe_producers(Partitions partitio
 
 namespace {
 
+/// With no_broker, it looks for the leaders, and retries for about the time of an election.
+Task<FoundOffsets> query_ends(Cluster& cluster, BrokerId leader, Timestamps wanted,
+                              Isolation isolation, Instant deadline) {
+  if (leader != no_broker)
+    co_return co_await ask_leader(cluster, leader, std::move(wanted), isolation, deadline);
+  constexpr std::chrono::seconds longest_retry(3);
+  deadline = std::min<Instant>(cluster.api_deadline(), cluster.now() + longest_retry);
+  Result<FoundOffsets> found = co_await list_offsets(cluster, wanted, isolation, deadline);
+  if (found) co_return *std::move(found);
+  FoundOffsets failed;
+  for (const auto& [partition, timestamp] : wanted)
+    failed.emplace(partition, std::unexpected(found.error()));
+  co_return failed;
+}
+
 /// Reads the high watermark before the last stable offset, so that records appended in between do
 /// not look like an open transaction.
 Task<> compare_offsets(Cluster& cluster, BrokerId leader, Partitions partitions, Instant deadline,
-                       std::map<TopicPartition, Offset>& undecided) {
+                       UndecidedOffsets& undecided) {
   Timestamps wanted;
   for (auto& partition : partitions)
     wanted.emplace(std::move(partition), special_timestamp::latest);
-  const auto ends =
-      co_await ask_leader(cluster, leader, wanted, Isolation::read_uncommitted, deadline);
-  std::erase_if(wanted, [&](const auto& each) {
-    const auto& end = ends.at(each.first);
-    return !end || end->offset <= Offset(0);
-  });
+  const FoundOffsets ends =
+      co_await query_ends(cluster, leader, wanted, Isolation::read_uncommitted, deadline);
+  for (const auto& [partition, end] : ends) {
+    if (!end) undecided.emplace(partition, std::unexpected(end.error()));
+    if (!end || end->offset <= Offset(0)) wanted.erase(partition);
+  }
   if (wanted.empty()) co_return;
-  const auto stable =
-      co_await ask_leader(cluster, leader, std::move(wanted), Isolation::read_committed, deadline);
-  for (const auto& [partition, offset] : stable) {
-    if (offset && offset->offset < ends.at(partition)->offset) {
-      undecided.emplace(partition, offset->offset);
+  const FoundOffsets stable =
+      co_await query_ends(cluster, leader, wanted, Isolation::read_committed, deadline);
+  for (const auto& [partition, timestamp] : wanted) {
+    const Result<TimestampedOffset>& found = stable.at(partition);
+    if (!found) {
+      undecided.emplace(partition, std::unexpected(found.error()));
+    } else if (found->offset < ends.at(partition)->offset) {
+      undecided.emplace(partition, found->offset);
     }
   }
 }
 
 }  // namespace
 
-Task<Result<std::map<TopicPartition, Offset>>> Admin::undecided_offsets(
-    std::map<BrokerId, Partitions> by_leader) {
-  auto& cluster = state_->cluster;
+Task<Result<UndecidedOffsets>> find_undecided(Cluster& cluster,
+                                              std::map<BrokerId, Partitions> by_leader) {
   const Instant deadline = cluster.api_deadline();
   CO_TRY(co_await cluster.refresh(deadline));
-  std::map<TopicPartition, Offset> undecided;
+  UndecidedOffsets undecided;
   std::vector<Task<>> queries;
   for (auto& [leader, partitions] : by_leader) {
-    if (!cluster.metadata().broker(leader)) continue;
-    queries.push_back(compare_offsets(cluster, leader, std::move(partitions), deadline, undecided));
+    const BrokerId known = cluster.metadata().broker(leader) ? leader : no_broker;
+    queries.push_back(compare_offsets(cluster, known, std::move(partitions), deadline, undecided));
   }
   co_await runtime::do_all(cluster.shard().context(), std::move(queries));
+  Partitions again;  // their leaders may be new, or have changed
+  for (const auto& [partition, offset] : undecided) {
+    if (!offset && is_retriable(offset.error().code)) again.push_back(partition);
+  }
+  if (!again.empty() && cluster.now() < deadline) {
+    for (const TopicPartition& partition : again) undecided.erase(partition);
+    co_await compare_offsets(cluster, no_broker, std::move(again), deadline, undecided);
+  }
+  std::erase_if(undecided, [](const auto& one) {
+    return code_of(one.second) == ErrorCode::unknown_topic_or_partition ||
+           (!one.second && MUTANT("REP5"));
+  });
+  co_return undecided;
+}
+
+Task<Result<std::map<TopicPartition, Offset>>> Admin::undecided_offsets(
+    std::map<BrokerId, Partitions> by_leader) {
+  CO_TRY(const UndecidedOffsets found,
+         co_await find_undecided(state_->cluster, std::move(by_leader)));
+  std::map<TopicPartition, Offset> undecided;
+  for (const auto& [partition, offset] : found) {
+    if (!offset) co_return std::unexpected(offset.error());
+    undecided.emplace(partition, *offset);
+  }
   co_return undecided;
 }
 

@@ -93,6 +93,7 @@ def test_a_flipped_bit_leaves_a_topic_that_no_client_can_use_until_the_restore_c
     assert client.produce("t", 0, wire.record_batch([b"x"]))[0] == LEADER_NOT_AVAILABLE
     assert client.fetch("t", 0, 0)[0] == REPLICA_NOT_AVAILABLE and client.latest_offset("t") is None
     Operator(target.bootstrap).expect("", "topic_being_restored", "repeat its command")
+    target("cluster", "health", "--wait", WAIT_SECONDS)
     flip(pack, -3)
     assert "another --config" in refusal(target, "restore", backup.url, "--config", "retention.ms=-1")
     cli("produce", "t", stdin="later\n")

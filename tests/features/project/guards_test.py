@@ -301,6 +301,7 @@ GUARDS = {
     "REP2": Guard("the mark of a new broker does not replace one that has vanished", "tiering", "StoreOwnership.*_REP2"),
     "REP3": Guard("a remote deletion is done only if the store still has its owner mark", "remote", "UnknownStates.*_REP3"),
     "REP4": Guard("a missing metadata log does not prove that a replica was removed", "partition", "PartitionTable.*_REP4"),
+    "REP5": Guard("a partition without offsets may have open transactions", "client", "AdminTransactions.*_REP5"),
     "U26": Guard("retention deletes nothing if the settings have changed during its pass", "storage", "TieredLog.keeps_its*"),
     "W1": Guard("a step of the wall clock that undoes a backward step does not delay retention", "storage", "ClockStep.*_W1"),
     "W2": Guard("a cluster that cannot use its remote store is not healthy", "diagnosis", "Delays.*_W2"),

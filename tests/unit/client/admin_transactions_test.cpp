@@ -140,6 +140,31 @@ TEST(AdminTransactions, hold_up_partitions_that_are_found_by_two_questions_a_lea
   EXPECT_THAT(sizes, ::testing::ElementsAre(2, 1));  // the empty partition is queried once
 }
 
+TEST(AdminTransactions, are_unknown_in_a_partition_that_returns_no_offsets_REP5) {
+  ErrorCode error = ErrorCode::unknown_server_error;
+  const auto script = [&](const Asked& received) -> std::optional<Reply> {
+    if (received.key != ApiKey::list_offsets) return std::nullopt;
+    std::vector<std::size_t> sizes;
+    if (error == ErrorCode::none) return offsets_of(received, sizes);
+    protocol::ListOffsetsResponse response;
+    response.topics.emplace_back().name = FakeCluster::topic;
+    response.topics.back().partitions.emplace_back().error_code = error;
+    if (is_retriable(error)) error = ErrorCode::none;
+    return answer(response, received.version);
+  };
+  const std::map<BrokerId, Partitions> where{{BrokerId(1), {partition}}};
+  Result<std::map<TopicPartition, Offset>> undecided;
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): it outlives its calls
+  const auto query = [&](Admin& admin) -> Task<> {
+    undecided = co_await admin.undecided_offsets(where);
+  };
+  run_with_admin(script, query);
+  EXPECT_EQ(code_of(undecided), ErrorCode::unknown_server_error);
+  error = ErrorCode::not_leader_or_follower;
+  run_with_admin(script, query);
+  EXPECT_THAT(undecided.value(), ::testing::ElementsAre(std::pair(partition, Offset(5))));
+}
+
 TEST(AdminTransactions, that_hang_are_aborted_with_their_own_epoch) {
   std::optional<protocol::WriteTxnMarkersRequest> seen;
   const auto script = [&](const Asked& received) -> std::optional<Reply> {
