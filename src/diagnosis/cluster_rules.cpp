@@ -280,10 +280,11 @@ Finding about_transaction(const Examination& exam, const OpenTransaction& open, 
 
 void examine_transactions(Examination& exam) {
   constexpr std::size_t most_examined = 200;  // each costs a pass over all groups
-  std::size_t examined = 0;
+  std::size_t stuck = 0, slow = 0;  // slow transactions must not hide those that need an operator
   for (const OpenTransaction& open : exam.facts.status.open) {
     if (!open.needs_operator() && open_for(exam.facts, open) < exam.question.stalled_after)
       continue;
+    std::size_t& examined = open.needs_operator() ? stuck : slow;
     if (!exam.covers(open.partition) || ++examined > most_examined) continue;
     std::vector<std::string> blocked = exam.facts.groups_blocked_by(open);
     std::erase_if(blocked, [&](const std::string& id) {

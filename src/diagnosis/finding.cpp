@@ -4,6 +4,7 @@
 
 #include <fmt/ranges.h>
 
+#include <cairn/base/mutant.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/diagnosis/tier_sizes.hpp>
 
@@ -206,10 +207,7 @@ std::vector<std::string> topics_to_examine(const Facts& facts, const Question& q
   }
   add_troubled_topics(facts, topics);
   for (const client::TopicMetadata& topic : facts.status.topics) {
-    // The leaders of a topic that is being restored return no offsets.
-    const LogFacts* const log = facts.log({topic.name, PartitionIndex(0)});
-    if (log != nullptr && log->end == no_offset && topic.partitions.front().leader != no_broker)
-      topics.add(topic.name);
+    if (depends_on_details(facts, topic)) topics.add(topic.name);
   }
   for (const OpenTransaction& open : facts.status.open) {
     if (open_for(facts, open) >= question.stalled_after) topics.add(open.partition.topic);
@@ -225,7 +223,20 @@ std::vector<std::string> topics_to_examine(const Facts& facts, const Question& q
   return std::move(topics.names);
 }
 
+/// The late records of an abandoned group are a finding without any details.
+bool depends_on_details(const Facts& facts, const GroupFacts& group, const Question& question) {
+  if (group.is_abandoned() || MUTANT("REP6")) return false;
+  return is_rebalancing(group) || has_late_offset(facts, group, question);
+}
+
+/// The leaders of a topic that is being restored return no offsets.
+bool depends_on_details(const Facts& facts, const client::TopicMetadata& topic) {
+  const LogFacts* const log = facts.log({topic.name, PartitionIndex(0)});
+  return log != nullptr && log->end == no_offset && topic.partitions.front().leader != no_broker;
+}
+
 bool needs_rates(const Facts& facts, const Question& question) {
+  if (facts.exceeds_limits) return true;
   if (has_low_disk(facts) || hot_broker(facts) || !facts.status.moves.empty()) return true;
   Examination exam{facts, question};
   examine_partitions(exam);

@@ -91,14 +91,15 @@ runtime::Task<> TieredLogs::stop() {
 void TieredLogs::describe_node(status::Report& report) const {
   constexpr std::size_t most_failures = 100;
   status::RemoteStore store = store_;
-  std::size_t failures = 0;
+  std::size_t failures = 0, unlisted = 0;  // only the latter always fail the health check
   for_each([&](const Partition& partition) {
     status::TieredPartition one = describe(partition);
     store.remote_bytes += one.remote_bytes;
     store.backlog_segments += one.backlog_segments;
     store.backlog_bytes += one.backlog_bytes;
-    if ((!one.error.empty() || one.unlisted_from != no_offset) && ++failures <= most_failures)
-      report.tiered_partitions.push_back(std::move(one));
+    if (one.error.empty() && one.unlisted_from == no_offset) return;
+    std::size_t& count = one.unlisted_from == no_offset ? failures : unlisted;
+    if (++count <= most_failures) report.tiered_partitions.push_back(std::move(one));
   });
   report.remote_stores.push_back(std::move(store));
 }

@@ -39,7 +39,7 @@ bool is_group_in_question(const Subject& subject, const GroupFacts& group) {
 
 /// The groups in question that have unread records of an unknown age, by the reason.
 struct UnknownAges {
-  std::set<std::string> denied = {}, failed = {}, unread = {};
+  std::set<std::string> denied = {}, failed = {}, skipped = {}, unread = {};
 
   void add(const Inquiry& inquiry, const GroupFacts& group, const diagnosis::GroupOffset& offset) {
     if (offset.lag == 0 || offset.first_unread) return;
@@ -47,6 +47,8 @@ struct UnknownAges {
     if (topic == nullptr || inquiry.facts.log(offset.partition) == nullptr) return;  // deleted
     if (!offset.lag) {
       failed.insert(group.id());
+    } else if (inquiry.skipped_ages.contains({offset.partition, offset.committed})) {
+      skipped.insert(group.id());
     } else {
       (inquiry.may(AclOperation::read, *topic) ? unread : denied).insert(group.id());
     }
@@ -76,11 +78,31 @@ void note_unknown_ages(Inquiry& inquiry, const Subject& subject) {
         of("the lag", unknown.failed),
         fail(ErrorCode::leader_not_available, "no leader has returned the end offset").error());
   }
+  if (!unknown.skipped.empty()) {
+    inquiry.facts.exceeds_limits = true;
+    inquiry.facts.unavailable.push_back(
+        of("the progress", unknown.skipped) +
+        ": the survey reached its limit of time or bytes before it had read the oldest unread "
+        "records");
+  }
   if (!unknown.unread.empty()) {
     inquiry.facts.unavailable.push_back(
         of("the age of the lag", unknown.unread) +
         ": it needs record timestamps, and each survey reads only a limited number of records");
   }
+}
+
+template <class Predicate>
+std::vector<std::string> first_examined(Facts& facts, std::vector<std::string> names,
+                                        std::size_t most, const char* noun,
+                                        Predicate may_hide_finding) {
+  if (names.size() <= most) return names;
+  facts.exceeds_limits |= std::ranges::any_of(std::span(names).subspan(most), may_hide_finding);
+  facts.unavailable.push_back(
+      fmt::format("the details of {} {}: one survey examines {}; use `cairn why` for another",
+                  names.size() - most, noun, most));
+  names.resize(most);
+  return names;
 }
 
 }  // namespace
@@ -161,6 +183,30 @@ void note_unknown_groups(Inquiry& inquiry, const diagnosis::Question& question) 
                              rejected(code).error());
   }
   note_unknown_ages(inquiry, question.subject);
+}
+
+std::vector<std::string> limit_groups(Inquiry& inquiry, const diagnosis::Question& question,
+                                      std::size_t most) {
+  Facts& facts = inquiry.facts;
+  const auto may_hide_finding = [&](const std::string& id) {
+    const GroupFacts* const group = facts.group(id);
+    return group != nullptr && is_group_in_question(question.subject, *group) &&
+           depends_on_details(facts, *group, question);
+  };
+  return first_examined(facts, groups_to_examine(facts, question), most, "groups",
+                        may_hide_finding);
+}
+
+std::vector<std::string> limit_topics(Inquiry& inquiry, const diagnosis::Question& question,
+                                      std::size_t most) {
+  Facts& facts = inquiry.facts;
+  const auto may_hide_finding = [&](const std::string& name) {
+    const client::TopicMetadata* const topic = facts.topic(name);
+    return topic != nullptr && is_topic_in_question(question.subject, name) &&
+           depends_on_details(facts, *topic);
+  };
+  return first_examined(facts, topics_to_examine(facts, question), most, "topics",
+                        may_hide_finding);
 }
 
 /// A request that names such a topic would be logged as a denial, so the topics are listed again,

@@ -27,6 +27,8 @@ struct Inquiry {
   std::set<std::string> unreadable_transactions = {};   // such topics that the user may not read
   std::vector<client::TopicMetadata> undescribed = {};  // topics with an error and no partitions
   std::map<std::string, ErrorCode> group_errors = {};   // their members or offsets are unknown
+  /// The committed offsets that may be late, and whose age a limit has left unknown.
+  std::set<std::pair<TopicPartition, Offset>> skipped_ages = {};
   std::map<BrokerId, protocol::DescribeLogDirsResponse> log_dirs = {};
   balance::Entries balancer = {};             // from the first broker that reports any
   std::optional<Duration> longest_wait = {};  // of submit(), if it is below the API timeout
@@ -82,6 +84,11 @@ void note_silent_brokers(Inquiry& inquiry);
 void note_unknown_store_owners(Inquiry& inquiry);
 void note_unknown_topics(Inquiry& inquiry, const diagnosis::Question& question);
 void note_unknown_groups(Inquiry& inquiry, const diagnosis::Question& question);
+/// Each returns the first `most` names, whose details the survey collects, and notes the others.
+std::vector<std::string> limit_groups(Inquiry& inquiry, const diagnosis::Question& question,
+                                      std::size_t most);
+std::vector<std::string> limit_topics(Inquiry& inquiry, const diagnosis::Question& question,
+                                      std::size_t most);
 /// Fails if Inquiry::log_dirs has topics that the user may not describe.
 runtime::Task<Result<>> check_hidden_topics(Inquiry& inquiry);
 

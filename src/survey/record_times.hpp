@@ -4,6 +4,7 @@
 // fetch. Owner: Surveyor.
 #pragma once
 
+#include <deque>
 #include <map>
 
 #include <cairn/survey/record_reader.hpp>
@@ -16,8 +17,11 @@ class RecordTimes {
  public:
   explicit RecordTimes(Duration time_limit) : time_limit_(time_limit) {}
 
-  /// Sets GroupOffset::first_unread, as far as the limits of time and bytes allow.
-  runtime::Task<> fill_in(Inquiry& inquiry);
+  /// Sets GroupOffset::first_unread, as far as the limits of time and bytes allow, and
+  /// Inquiry::skipped_ages. Records that may have waited for `late_after` are fetched first.
+  runtime::Task<> fill_in(Inquiry& inquiry, Duration late_after);
+  /// The factor by which the time limit raises the other limits of a survey.
+  std::size_t scale() const;
 
  private:
   struct Position {
@@ -33,15 +37,28 @@ class RecordTimes {
     bool is_final = true;  // false: the record's transaction may still be aborted
   };
   using Missing = std::map<TopicPartition, std::set<Offset>>;
+  /// A leader's positions. Those that were not in the log at a recent survey cannot be late.
+  struct Wanted {
+    Missing doubtful, recent;
+  };
+  struct LogEnds {
+    Instant taken;
+    std::map<std::pair<TopicId, PartitionIndex>, Offset> ends = {};
+  };
 
+  void note_ends(const Inquiry& inquiry, Duration late_after);
+  bool is_recent(TopicId topic, const diagnosis::GroupOffset& offset) const;
   /// Removes the offsets that the fetch settles, and returns the first offset behind it.
   Offset take_times(const Inquiry& inquiry, const FetchedLog& log, std::set<Offset>& offsets,
                     std::size_t& budget);
-  runtime::Task<> fetch_missing(Inquiry& inquiry, BrokerId leader, Missing missing,
-                                Instant deadline);
+  /// Leaves in `wanted` what the limits have prevented.
+  runtime::Task<> fetch_wanted(Inquiry& inquiry, BrokerId leader, Wanted& wanted, Instant deadline);
+  runtime::Task<Result<>> fetch_missing(Inquiry& inquiry, BrokerId leader, Missing& missing,
+                                        std::size_t& budget, Instant deadline);
 
   Duration time_limit_;
   std::map<Position, Found> found_;
+  std::deque<LogEnds> earlier_ends_;  // the oldest first
 };
 
 }  // namespace cairn::survey

@@ -182,21 +182,10 @@ Task<Result<>> add_transactions(Inquiry& inquiry, Admin& admin) {
   co_return open.completeness;
 }
 
-std::vector<std::string> first_examined(Inquiry& inquiry, std::vector<std::string> names,
-                                        const char* noun) {
-  if (names.size() > most_examined) {
-    inquiry.facts.unavailable.push_back(
-        fmt::format("the details of {} {}: one survey examines {}; use `cairn why` for another",
-                    names.size() - most_examined, noun, most_examined));
-    names.resize(most_examined);
-  }
-  return names;
-}
-
-Task<> survey_details(Inquiry& inquiry, const diagnosis::Question& question) {
+Task<> survey_details(Inquiry& inquiry, const diagnosis::Question& question, std::size_t most) {
   const Facts& facts = inquiry.facts;
-  const auto groups = first_examined(inquiry, groups_to_examine(facts, question), "groups");
-  const auto topics = first_examined(inquiry, topics_to_examine(facts, question), "topics");
+  const auto groups = limit_groups(inquiry, question, most);
+  const auto topics = limit_topics(inquiry, question, most);
   std::vector<Task<>> steps;
   for (const auto& [id, broker] : facts.brokers) {
     if (broker.report.node() == nullptr) continue;
@@ -278,7 +267,7 @@ Task<Result<Facts>> Surveyor::survey(diagnosis::Question question) {
   finish_groups(facts);
   finish_balance(inquiry);
   facts.events = merge_events(facts.brokers);
-  co_await record_times_->fill_in(inquiry);
+  co_await record_times_->fill_in(inquiry, question.stalled_after);
   co_await add_arrivals(inquiry, std::min(least_age_of_arrivals, question.stalled_after));
   note_unknown_store_owners(inquiry);
   note_unknown_topics(inquiry, question);
@@ -286,7 +275,7 @@ Task<Result<Facts>> Surveyor::survey(diagnosis::Question question) {
   if (question.subject.kind == diagnosis::Subject::Kind::cluster && inquiry.is_restricted())
     co_await attempt(inquiry, "some topics", check_hidden_topics(inquiry));
   co_await attempt(inquiry, "the open transactions", add_transactions(inquiry, admin_));
-  co_await survey_details(inquiry, question);
+  co_await survey_details(inquiry, question, most_examined * record_times_->scale());
   std::ranges::sort(facts.unavailable);
   co_return std::move(facts);
 }
@@ -352,7 +341,7 @@ Task<Result<Facts>> Surveyor::survey_lag(BrokerId coordinator) {
   co_await runtime::do_all(inquiry.cluster.shard().context(), std::move(steps));
   facts.taken = inquiry.cluster.shard().clock().wall();
   finish_groups(facts);
-  co_await record_times_->fill_in(inquiry);
+  co_await record_times_->fill_in(inquiry, Duration::zero());
   co_await add_arrivals(inquiry, least_age_of_arrivals);
   co_return std::move(facts);
 }

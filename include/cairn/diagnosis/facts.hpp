@@ -120,13 +120,14 @@ struct Facts {
   std::vector<std::string> unavailable = {};
   /// False if a fact is unavailable because of a failure, and not for lack of a permission.
   bool is_complete = true;
-  bool lacks_permission = false;              // for a fact that the question needs
-  std::set<BrokerId> timed_out = {};          // of status.silent
-  Duration timeout = {};                      // of each request
+  bool lacks_permission = false;      // for a fact that the question needs
+  bool exceeds_limits = false;        // the survey skipped a check that may have had a finding
+  std::set<BrokerId> timed_out = {};  // of status.silent
+  Duration timeout = {};              // of each request
   std::shared_ptr<const Facts> earlier = {};  // for rates; null if there is none
 
   /// Whether the absence of findings means that nothing is wrong.
-  bool is_conclusive() const { return is_complete && !lacks_permission; }
+  bool is_conclusive() const { return is_complete && !lacks_permission && !exceeds_limits; }
 
   // Each is null if there is none.
   const client::TopicMetadata* topic(std::string_view name) const;

@@ -76,6 +76,9 @@ std::vector<std::string> notes_on(const Facts& facts, const Question& question);
 /// the groups decide which topics those are.
 std::vector<std::string> groups_to_examine(const Facts& facts, const Question& question);
 std::vector<std::string> topics_to_examine(const Facts& facts, const Question& question);
+/// Whether a finding above info may be missed without the details. Otherwise they only explain one.
+bool depends_on_details(const Facts& facts, const GroupFacts& group, const Question& question);
+bool depends_on_details(const Facts& facts, const client::TopicMetadata& topic);
 /// Whether a second survey could give a better result.
 bool needs_rates(const Facts& facts, const Question& question);
 /// Whether diagnose() needs the brokers' connections.

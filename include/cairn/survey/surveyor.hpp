@@ -35,7 +35,8 @@ class Surveyor {
   /// For survey_status() and survey_balance() alone.
   Surveyor(runtime::Shard& shard, runtime::Network& network, client::ClientOptions options);
   /// `time_for_ages` bounds the fetches that find the age of unread records. What they find is
-  /// remembered, so later surveys complete it. The timeouts of `options` apply unchanged.
+  /// remembered, so later surveys complete it. Above 5 s, it raises a survey's other limits in
+  /// proportion. The timeouts of `options` apply unchanged.
   Surveyor(runtime::Shard& shard, runtime::Network& network, client::ClientOptions options,
            Duration time_for_ages);
   ~Surveyor();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn why and cairn doctor: exit code 1 if there is a finding above info, or if a failure or a
-// missing permission kept the command from examining everything.
+// cairn why and cairn doctor: exit code 1 if there is a finding above info, or if a failure, a
+// limit or a missing permission kept the command from examining everything.
 #include <fmt/format.h>
 
 #include <cairn/diagnosis/tier_sizes.hpp>
@@ -115,6 +115,7 @@ void print(const std::vector<Finding>& findings, const Facts& facts,
   }
   for (const std::string& line : facts.unavailable) out.line("not examined: " + printable(line));
   if (!facts.is_complete) out.line("if the brokers are overloaded, raise --timeout");
+  if (facts.exceeds_limits) out.line("to raise the limits, use a longer --timeout, such as 60");
 }
 
 Task<Result<Facts>> collect(Session& session, const Globals& globals, survey::Surveyor& surveyor,
@@ -136,7 +137,8 @@ Task<int> run(Session& session, Globals globals, Arguments arguments) {
   const diagnosis::Question question{*subject, duration_of(arguments.stalled_after_seconds)};
   client::ClientOptions options = globals.client_options();
   if (!globals.has_timeout) options = survey::with_short_timeouts(std::move(options));
-  survey::Surveyor surveyor(session.shard, session.network, std::move(options), time_for_ages);
+  const Duration time_limit = std::max<Duration>(time_for_ages, options.api_timeout);
+  survey::Surveyor surveyor(session.shard, session.network, std::move(options), time_limit);
   const auto facts =
       co_await collect(session, globals, surveyor, question, duration_of(arguments.sample_seconds));
   co_await surveyor.stop();

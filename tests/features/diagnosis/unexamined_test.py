@@ -10,6 +10,7 @@ from left_open import Producer
 from protection import PASSWORD, add_authorizer, client_settings, write_properties
 from resizing import new_node
 from waiting import WAIT_SECONDS, wait_until
+from wire import Client, record_batch
 
 pytestmark = pytest.mark.cluster(start=False, **ALONE)
 
@@ -44,6 +45,21 @@ def await_gap(operator, subject, text):
 
 def await_complete(operator, subject):
     assert wait_until(lambda: (result := operator.diagnose(subject)).get("unavailable") == [] and result, "all facts")["complete"]
+
+
+def test_a_diagnosis_that_reaches_its_limit_of_bytes_is_incomplete_until_the_limit_is_raised(node, cli):
+    """No record is late. The first batches are together larger than what one survey reads by default."""
+    node.start()
+    cli("topic", "create", "t", "--partitions", 24)
+    client = Client(node.bootstrap)
+    for partition in range(24):
+        wait_until(lambda partition=partition: client.produce("t", partition, record_batch([bytes(900_000)]))[0] == 0, "the write")
+    client.close()
+    cli("group", "reset", "g", "--topic", "t", "--to", 0)
+    question = ("why", "group", "g", "--stalled-after", 3600, "--sample", 0)
+    short = Cli(node.bootstrap)
+    assert "--timeout" in wait_until(lambda: "reached its limit" in (text := short(*question, code=1)) and text, "the limit")
+    wait_until(lambda: short.attempt(*LONG_TIMEOUT, *question).returncode == 0, "a complete diagnosis")
 
 
 def test_health_fails_for_a_listed_broker_that_it_cannot_reach(cluster, node):

@@ -302,6 +302,7 @@ GUARDS = {
     "REP3": Guard("a remote deletion is done only if the store still has its owner mark", "remote", "UnknownStates.*_REP3"),
     "REP4": Guard("a missing metadata log does not prove that a replica was removed", "partition", "PartitionTable.*_REP4"),
     "REP5": Guard("a partition without offsets may have open transactions", "client", "AdminTransactions.*_REP5"),
+    "REP6": Guard("a diagnosis that skips a late or rebalancing group is incomplete", "diagnosis", "Delays.*_REP6"),
     "U26": Guard("retention deletes nothing if the settings have changed during its pass", "storage", "TieredLog.keeps_its*"),
     "W1": Guard("a step of the wall clock that undoes a backward step does not delay retention", "storage", "ClockStep.*_W1"),
     "W2": Guard("a cluster that cannot use its remote store is not healthy", "diagnosis", "Delays.*_W2"),

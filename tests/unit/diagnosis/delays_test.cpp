@@ -155,6 +155,20 @@ TEST_F(Delays, a_broker_that_was_lost_waits_for_its_share) {
   EXPECT_EQ(finding.later.at(0).command, "cairn cluster balance --run");
 }
 
+TEST_F(Delays, skipped_details_matter_for_active_groups_that_are_late_or_rebalancing_REP6) {
+  const auto matter = [&] { return depends_on_details(facts, billing(), Question{}); };
+  EXPECT_FALSE(matter());
+  billing().description.state = "PreparingRebalance";
+  EXPECT_TRUE(matter());
+  billing().description.state = "Stable";
+  billing().offsets[2].lag = 1;
+  billing().offsets[2].first_unread = ago(6min);
+  EXPECT_TRUE(matter());
+  billing().description.members.clear();
+  billing().description.protocol_type = "consumer";
+  EXPECT_FALSE(matter());
+}
+
 TEST_F(Delays, the_clients_of_brokers_do_not_count_for_their_address) {
   report(1).connections = {{.client_id = "app", .host = "10.0.0.5", .listener = "A"},
                            {.client_id = "broker-2-markers", .host = "10.0.0.5", .listener = "B"}};
