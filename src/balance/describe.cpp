@@ -75,9 +75,9 @@ std::string_view to_string(Reason reason) {
 
 std::string_view to_string(Cause cause) {
   constexpr std::string_view names[] = {
-      "too_few_brokers", "no_room",         "too_few_racks", "no_leader",     "tiered",
-      "excluded",        "half_down",       "corrupt",       "moving",        "out_of_sync",
-      "broker_down",     "broker_starting", "freeing_space", "unhealthy_disk"};
+      "too_few_brokers", "no_room",         "too_few_racks", "no_leader",      "tiered",
+      "excluded",        "half_down",       "corrupt",       "moving",         "out_of_sync",
+      "broker_down",     "broker_starting", "freeing_space", "unhealthy_disk", "no_report"};
   return names[static_cast<std::size_t>(cause)];
 }
 
@@ -122,6 +122,12 @@ std::string describe(const Obstacle& obstacle) {
         "broker {} receives its share once its log directory {} is healthy; repair the disk, or "
         "remove it with `cairn cluster decommission`",
         obstacle.broker, obstacle.directory);
+  }
+  if (obstacle.cause == Cause::no_report) {
+    return fmt::format(
+        "broker {} receives its share once the active controller has its report of the disk usage; "
+        "check its log and its connection to the controller, or restart it",
+        obstacle.broker);
   }
   if (obstacle.cause == Cause::broker_starting && obstacle.extended_settle > Duration::zero()) {
     return fmt::format(

@@ -69,6 +69,8 @@ void wait_for_disks(Layout& layout) {
     const bool lacks_share = layout.goals.receivers.ids.contains(one.broker.id) ||
                              (one.is_receiver && one.replicas == 0);
     if (!lacks_share || one.broker.state != BrokerState::live || one.broker.is_drained) continue;
+    if (one.broker.awaits_report)
+      layout.obstruct(Reason::replicas, Cause::no_report, node, nullptr);
     for (const Directory& directory : one.broker.directories) {
       if (directory.awaits_health && !directory.is_drained && !MUTANT("W5"))
         layout.obstruct(Reason::replicas, Cause::unhealthy_disk, node, nullptr, directory.path);

@@ -121,6 +121,7 @@ State State::decode(const Entries& entries) {
     state.manual.insert(partition_of(manual));
   for (const std::string_view one : elements_of(entries, "state.settling"))
     state.settling[BrokerId(field_of(one, 0))] = std::chrono::milliseconds(field_of(one, 1));
+  state.unreported = ids_of(entries, "state.unreported");
   return state;
 }
 
@@ -143,6 +144,7 @@ Entries State::encode() const {
   set_entry(entries, "state.moves", list_of(moves, move));
   set_entry(entries, "state.manual", list_of(manual, partition));
   set_entry(entries, "state.settling", list_of(settling, settle));
+  set_entry(entries, "state.unreported", text_of({.ids = unreported}));
   set_entry(entries, "state.served", served);
   set_entry(entries, "state.new.cluster", is_new_cluster ? "true" : "");
   return entries;
@@ -173,6 +175,7 @@ void State::add_manual(const PartitionKey& key) {
 void State::end_round() {
   receivers = {};
   settling.clear();
+  unreported.clear();
   manual.clear();
 }
 

@@ -56,6 +56,10 @@ void examine_round(Examination& exam, const BalanceReport& report) {
     if (obstacle.cause == balance::Cause::broker_starting) {
       finding.later = {{"end the wait (restore the key afterwards)",
                         "cairn config set broker default cairn.balancer.settle.ms=0"}};
+    } else if (obstacle.cause == balance::Cause::broker_down ||
+               obstacle.cause == balance::Cause::no_report) {
+      finding.later = {{"end the wait, if the broker cannot be started or repaired",
+                        fmt::format("cairn cluster decommission {}", obstacle.broker)}};
     }
     exam.add(std::move(finding));
   }

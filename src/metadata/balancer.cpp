@@ -87,6 +87,7 @@ void Balancer::review_members(const Input& input, BalancerOrders& orders) const 
     const BrokerState state = presence_.state_of(id, settings, input.now);
     if (state == BrokerState::lost && presence_.has_unavailable_replicas(id))
       orders.lost.push_back(id);
+    if (state == BrokerState::live && awaits_report(input, id)) orders.unreported.insert(id);
     if (state == BrokerState::starting) {
       orders.settling[id] =
           std::chrono::floor<std::chrono::milliseconds>(presence_.settle_time(id, settings));
@@ -139,7 +140,8 @@ balance::Broker Balancer::broker_of(const Input& input, BrokerId id) const {
           .state = presence_.state_of(id, input.status.settings, input.now),
           .accepts = registered != nullptr && disks_.contains(id),
           .may_lead = registered != nullptr && has_healthy_disk(*registered),
-          .has_lost_directory = presence_.has_lost_directory(id, input.status.settings, input.now)};
+          .has_lost_directory = presence_.has_lost_directory(id, input.status.settings, input.now),
+          .awaits_report = awaits_report(input, id)};
 }
 
 /// Returns the moves that go on and can make progress.
@@ -220,10 +222,9 @@ bool Balancer::has_reports(const Input& input) const {
 }
 
 /// Without its report, it is unknown whether a broker that has joined can take a share.
-bool Balancer::lacks_report_of_receiver(const Input& input) const {
-  return !MUTANT("W6") && std::ranges::any_of(input.status.state.receivers.ids, [&](BrokerId id) {
-    return input.status.agents.contains(id) && input.image.is_active(id) && !disks_.contains(id);
-  });
+bool Balancer::awaits_report(const Input& input, BrokerId id) const {
+  return input.status.state.receivers.ids.contains(id) && input.status.agents.contains(id) &&
+         input.image.is_active(id) && !disks_.contains(id) && !MUTANT("W6");
 }
 
 bool Balancer::needs_plan(const Input& input) {
@@ -297,7 +298,6 @@ void Balancer::make_plan(const Input& input, bool is_idle, BalancerOrders& order
     return input.image.is_active(one.first) && one.second.report->moves_directories;
   });
   const bool is_waiting =
-      lacks_report_of_receiver(input) ||
       std::ranges::any_of(plan.obstacles, [](const balance::Obstacle& obstacle) {
         return obstacle.is_temporary() && !is_urgent(obstacle.goal);
       });

@@ -127,7 +127,10 @@ std::vector<Record> carry_out(const Image& image, const config::ServerConfig& se
     if (!orders.finished_drains.empty())
       changes.push_back(end_drains(image, status.settings, orders.finished_drains, state));
     note_events(image, status.settings, state);
-    if (state.has_round()) state.settling = orders.settling;
+    if (state.has_round()) {
+      state.settling = orders.settling;
+      state.unreported = orders.unreported;
+    }
     for (const balance::Step& step : orders.steps) {
       // The list of moves is one configuration value, which holds at most 32,767 bytes.
       if (state.moves.size() >= 2 * balance::MoveQueue::most_running) break;

@@ -52,6 +52,8 @@ void mark_waits_of_round(const diagnosis::Facts& facts, const balance::Status& s
   if (status.mode != balance::Mode::on || !status.state.has_round()) return;
   for (balance::Broker& broker : cluster.brokers) {
     if (broker.state != balance::BrokerState::live) continue;
+    broker.awaits_report = status.state.unreported.contains(broker.id);
+    if (broker.awaits_report) broker.accepts = false;
     const auto settling = status.state.settling.find(broker.id);
     if (settling != status.state.settling.end()) {
       broker.state = balance::BrokerState::starting;

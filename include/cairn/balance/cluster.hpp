@@ -46,7 +46,8 @@ struct Broker {
   bool is_last_resort = false;  // it receives a replica only if no other broker of its rack can
   bool may_lead = true;
   bool is_drained = false;
-  bool has_lost_directory = false;          // its offline replicas are rebuilt elsewhere
+  bool has_lost_directory = false;  // its offline replicas are rebuilt elsewhere
+  bool awaits_report = false;       // it is due a share, and the controller does not know its disks
   std::vector<Directory> directories = {};  // those that are online; empty if unknown
   /// Of the topics that the Cluster omits.
   std::int64_t other_replicas = 0, other_leaders = 0;

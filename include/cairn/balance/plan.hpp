@@ -99,6 +99,7 @@ enum class Cause : std::uint8_t {
   broker_starting,
   freeing_space,
   unhealthy_disk,
+  no_report,
 };
 std::string_view to_string(Cause cause);
 

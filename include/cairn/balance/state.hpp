@@ -63,6 +63,8 @@ struct State {
   /// The brokers for which the round waits, each with the time for which it must have run. Only
   /// clients read it.
   std::map<BrokerId, std::chrono::milliseconds> settling = {};
+  /// The receivers for whose load report the round waits. Only clients read it.
+  std::set<BrokerId> unreported = {};
 
   static State decode(const Entries& entries);
   /// Empty values are omitted.

@@ -27,6 +27,7 @@ struct BalancerOrders {
   std::vector<balance::Drain> finished_drains;  // of directories that have left log.dirs
   std::set<BrokerId> crowded;                   // brokers without a disk that has room
   std::map<BrokerId, std::chrono::milliseconds> settling;  // see balance::State
+  std::set<BrokerId> unreported;                           // the same
   std::size_t obstacles = 0;                               // to urgent moves
   std::vector<std::string> notices, warnings;              // for the log
 };
@@ -66,7 +67,7 @@ class Balancer {
   std::string_view why_cancel(const Input& input, const balance::PartitionKey& key,
                               const balance::OwnMove& move);
   bool has_reports(const Input& input) const;
-  bool lacks_report_of_receiver(const Input& input) const;
+  bool awaits_report(const Input& input, BrokerId id) const;
   bool needs_plan(const Input& input);
   balance::Cluster build_cluster(const Input& input) const;
   void make_plan(const Input& input, bool is_idle, BalancerOrders& orders);

@@ -72,6 +72,19 @@ def test_the_longer_wait_after_repeated_restarts_is_named(cluster, cli):
     await_rest(cli, lambda report: loads(report)[5] >= 5)
 
 
+def test_the_printed_command_ends_the_wait_for_a_broker_that_is_down(cluster, cli):
+    (down := new_node(cluster)).start()
+    cli("topic", "create", "held", "--assign", "1,2,4")
+    fill(cli, "t", 10, 1)
+    await_rest(cli)
+    cli("config", "set", "broker", "default", "cairn.balancer.repair.delay.ms=3600000")
+    down.stop()
+    new_node(cluster).start()
+    finding = await_wait(cluster, 4, "is back")
+    cli(*shlex.split(finding["later_steps"][0]["command"])[1:])
+    await_rest(cli, lambda report: loads(report)[5] >= 5)
+
+
 @pytest.mark.cluster(size=1, **CONTROLLED)
 def test_three_directories_on_one_small_file_system_stay_below_the_limit(cluster, cli):
     if not private_mounts():

@@ -64,6 +64,7 @@ TEST(Extensions, the_balancer_state_is_text) {
   expect_state({.receivers = {.all = true}}, {{"cairn.balancer.state.receivers", "*"}});
   expect_state({.settling = {{BrokerId(2), std::chrono::seconds(80)}}},
                {{"cairn.balancer.state.settling", "2:80000"}});
+  expect_state({.unreported = {BrokerId(4)}}, {{"cairn.balancer.state.unreported", "4"}});
   expect_state({}, {});
 }
 

@@ -155,6 +155,22 @@ TEST_F(Delays, a_broker_that_was_lost_waits_for_its_share) {
   EXPECT_EQ(finding.later.at(0).command, "cairn cluster balance --run");
 }
 
+TEST_F(Delays, a_round_that_waits_for_a_broker_names_the_command_that_ends_the_wait) {
+  const auto command = [&](const balance::Broker& receiver, std::string_view cause) {
+    BalanceFacts& balance = facts.balance.emplace();
+    balance.status.mode = balance::Mode::on;
+    balance.status.state.receivers.ids = {receiver.id};
+    balance.cluster.brokers = {{.id = BrokerId(1)}, receiver};
+    balance.cluster.topics.emplace_back().partitions = {
+        {PartitionIndex(0), {{.broker = BrokerId(1)}}}};
+    return first("broker", "2", Code::balancer_waiting, cause).later.at(0).command;
+  };
+  EXPECT_EQ(command({.id = BrokerId(2), .accepts = false, .awaits_report = true}, "its report"),
+            "cairn cluster decommission 2");
+  EXPECT_EQ(command({.id = BrokerId(2), .state = balance::BrokerState::down}, "is back"),
+            "cairn cluster decommission 2");
+}
+
 TEST_F(Delays, skipped_details_matter_for_active_groups_that_are_late_or_rebalancing_REP6) {
   const auto matter = [&] { return depends_on_details(facts, billing(), Question{}); };
   EXPECT_FALSE(matter());

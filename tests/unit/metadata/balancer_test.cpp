@@ -111,8 +111,10 @@ TEST_F(Balancing, keeps_the_share_of_a_new_broker_whose_report_is_late_W6) {
   cluster.join(4);
   cluster.run(minutes(5));
   EXPECT_TRUE(cluster.copies.empty());
+  EXPECT_THAT(cluster.status().state.unreported, ElementsAre(BrokerId(4)));
   cluster.without_report.clear();
   cluster.run(minutes(3));
+  EXPECT_TRUE(cluster.status().state.unreported.empty());
   EXPECT_THAT(cluster.replicas(), Each(9));
 }
 
