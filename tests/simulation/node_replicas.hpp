@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <cairn/partition/partition_table.hpp>
+#include <cairn/partition/tiered_logs.hpp>
 
 namespace cairn::simulation {
 
@@ -39,6 +40,12 @@ class NodeReplicas {
       if (auto found = table->directories().find(key)) return found;
     }
     return nullptr;
+  }
+  bool has_lost_store_mark() const {
+    if (!*this || shards_.front()->tiered_logs() == nullptr) return false;
+    status::Report report;
+    shards_.front()->tiered_logs()->describe_node(report);
+    return report.remote_stores.front().has_lost_mark;
   }
 
  private:

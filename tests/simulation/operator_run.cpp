@@ -46,8 +46,8 @@ class OperatorRun {
 
   RunResult go() {
     const Instant began = world_.now();
-    if (start() && misbehave() && recover() && play_incident() && rebuild_metadata() &&
-        empty_disks() && read_back())
+    if (start() && misbehave() && claim_emptied_store() && recover() && play_incident() &&
+        rebuild_metadata() && empty_disks() && read_back())
       copy_ ? hand_over_store() : check_leaks() && stop_nodes();
     RunResult result{.violations = violations(),
                      .trace_hash = world_.trace_hash(),
@@ -88,6 +88,23 @@ class OperatorRun {
     nemesis_.heal();
     logging::debug("the faults have ended");
     return is_sound();
+  }
+
+  /// The runbook's remedy. A mark that was only hidden is back by now, and needs no claim.
+  bool claim_emptied_store() {
+    if (!store_.has_struck_mark()) return true;
+    const auto unready = [this] {
+      cluster_.start_missing();
+      return cluster_.all_ready() && cluster_.all_agree() ? "" : "a node is not ready";
+    };
+    if (!await("I29", 1min, unready)) return false;
+    cluster_.run_for(claim_notice);
+    bool is_lost = false;
+    for (int id = 1; id <= cluster_.size(); ++id)
+      is_lost = is_lost || cluster_.node(id).partitions().has_lost_store_mark();
+    if (!is_lost) return true;
+    return require(clients_.configure("", {{std::string(config::remote_claim_key), "1"}}),
+                   "claiming the emptied store");
   }
 
   /// Ends retention, so that the records stay while they are read, and undoes the settings that

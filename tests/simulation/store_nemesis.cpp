@@ -73,6 +73,7 @@ std::set<std::string> StoreNemesis::draw_objects(double share) {
   for (const auto& [key, object] : bucket_.objects()) {
     if (random_.chance(share)) keys.insert(key);
   }
+  has_struck_mark_ |= std::ranges::any_of(keys, SimBucket::is_owner_mark);
   return keys;
 }
 

@@ -20,6 +20,8 @@ class StoreNemesis {
 
   std::size_t count() const { return count_; }
   std::string words() const;
+  /// Whether the owner mark has ever been hidden or lost.
+  bool has_struck_mark() const { return has_struck_mark_; }
 
  private:
   using Strike = void (StoreNemesis::*)();
@@ -39,6 +41,7 @@ class StoreNemesis {
   ClusterNemesis& nemesis_;
   std::vector<std::pair<std::string_view, Strike>> strikes_;
   std::size_t count_ = 0;
+  bool has_struck_mark_ = false;
 };
 
 }  // namespace cairn::simulation

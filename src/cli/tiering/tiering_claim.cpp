@@ -57,6 +57,20 @@ runtime::Task<Result<>> note_foreign_period(client::Admin& admin, std::int64_t l
   co_return co_await set_tiering_order(admin, config::foreign_periods_key, std::move(periods));
 }
 
+/// A rebuild reads the claim as the time at which the histories of two copies part. A store that
+/// has only lost its mark has one history, so that time must hardly move.
+runtime::Task<Result<std::int64_t>> claim_for_lost_mark(client::Admin& admin) {
+  std::vector<std::string> keys(1, std::string(config::remote_claim_key));
+  CO_TRY(const auto entries,
+         co_await admin.describe_configs(client::ResourceKind::broker, "", std::move(keys)));
+  std::int64_t last = 0;
+  for (const client::ConfigEntry& entry : entries) {
+    if (entry.name == config::remote_claim_key)
+      last = text::number<std::int64_t>(entry.value.value_or("")).value_or(0);
+  }
+  co_return std::min(last, INT64_MAX - 1) + 1;
+}
+
 void print_claim(const Globals& globals, const status::RemoteStore& store,
                  std::string_view result) {
   const std::string url = printable(store.url), other = printable(store.other_owner);
@@ -98,6 +112,11 @@ runtime::Task<int> claim_store(Session& session, Globals globals, ClaimArguments
   if (!is_needed || arguments.dry_run) {
     print_claim(globals, shown, is_needed ? "planned" : "unchanged");
     co_return 0;
+  }
+  if (shown.other_owner.empty()) {
+    const Result<std::int64_t> next = co_await claim_for_lost_mark(admin);
+    if (!next) co_return report(globals, "claim the store", next.error());
+    claim = *next;
   }
   const Result<> noted = co_await note_foreign_period(admin, shown.claim, claim);
   if (!noted) co_return report(globals, "claim the store", noted.error());
