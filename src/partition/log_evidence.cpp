@@ -10,7 +10,7 @@ namespace {
 
 metadata::LogEvidence evidence_of(const Partition& partition) {
   const storage::LogDamage& damage = partition.log().damage();
-  const bool is_damaged = damage.loss() || damage.first_corrupt();
+  const bool is_damaged = damage.loss() || damage.first_to_repair();
   if ((is_damaged && !MUTANT("D3")) || partition.is_ahead_of_metadata()) {
     return metadata::LogEvidence::loss;
   }

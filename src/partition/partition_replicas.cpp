@@ -10,6 +10,7 @@
 #include <cairn/partition/replication.hpp>
 #include <cairn/record/legacy.hpp>
 #include <cairn/storage/log_verification.hpp>
+#include <cairn/storage/removed_records.hpp>
 
 #include "joining_rules.hpp"
 
@@ -252,6 +253,9 @@ Task<Result<>> Partition::take_fetched(FetchedRecords fetched) {
 
 /// A log that begins inside a batch of the leader's takes that batch whole.
 Task<Result<>> Partition::append_fetched(BytesView records) {
+  if (log_->damage().loss()) {
+    CO_TRY(co_await storage::save_discarded_if_incomplete(*log_, records));
+  }
   const auto first = record::BatchView::parse(records);
   const bool empty = log_->earliest() == log_->log_end();
   if (first && empty && first->base_offset() < log_->log_end() &&

@@ -72,6 +72,8 @@ RepairAttempt::RepairAttempt(runtime::Shard& shard, runtime::Network& network,
   const metadata::Partition* state =
       image.partition(partition.topic_id(), partition.id().partition);
   if (state == nullptr) return;
+  leader_ = state->leader;
+  leader_epoch_ = state->leader_epoch;
   std::vector<BrokerId> others = state->replicas;
   std::erase(others, config.node_id);
   std::ranges::sort(others, {}, [&](BrokerId id) {
@@ -79,6 +81,7 @@ RepairAttempt::RepairAttempt(runtime::Shard& shard, runtime::Network& network,
   });
   for (const BrokerId id : others) {
     Source& source = sources_.emplace_back();
+    source.id = id;
     source.is_in_sync = id == state->leader || state->in_isr(id);
     const metadata::Broker* broker = image.broker(id);
     const metadata::Endpoint* at =

@@ -12,6 +12,8 @@
 #include <cairn/storage/log_patch.hpp>
 #include <cairn/transport/peer.hpp>
 
+#include "removal_rules.hpp"
+
 namespace cairn::partition {
 
 class RepairAttempt {
@@ -34,12 +36,20 @@ class RepairAttempt {
   runtime::Task<Result<Outcome>> repair(Offset offset);
   /// For an only replica: serves the range after all if only its leader epoch is in doubt.
   runtime::Task<> accept_without_sources(storage::CorruptRange range);
+  /// Compares the ranges that `cairn log repair` has removed with the other replicas. Returns the
+  /// offset from which the replica must be rebuilt, if any. Fails while a range is undecided.
+  runtime::Task<Result<std::optional<Offset>>> compare_removed();
   runtime::Task<> close();
 
  private:
   struct Source {
     std::unique_ptr<transport::Peer> peer;  // null: it has no address, or was unreachable
+    BrokerId id = no_broker;
     bool is_in_sync = false;
+  };
+  struct Comparison {
+    RemovalStep step;
+    std::string reason;  // for the operator
   };
 
   runtime::Task<Result<Outcome>> patch(storage::CorruptRange range);
@@ -49,11 +59,16 @@ class RepairAttempt {
                                            Offset offset);
   runtime::Task<Result<Bytes>> fetch(Source& source, Offset offset);
   NeedsRebuild rebuild_from(Offset offset) const;
+  // removed_ranges.cpp
+  runtime::Task<Comparison> compare(storage::RemovedRange range);
+  runtime::Task<Holding> holding_of(Source& source, storage::RemovedRange range);
 
   runtime::Shard& shard_;
   Partition& partition_;
   storage::PartitionLog& log_;
   std::int16_t version_;
+  BrokerId leader_ = no_broker;
+  Epoch leader_epoch_ = no_epoch;
   bool is_only_in_sync_ = false;  // this replica is in sync, and no other
   std::vector<Source> sources_;   // the leader, the ISR, the others
 };

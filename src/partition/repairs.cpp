@@ -16,13 +16,15 @@ namespace {
 
 constexpr Duration first_repair_backoff = std::chrono::milliseconds(100);
 constexpr Duration longest_repair_backoff = std::chrono::seconds(10);
+/// A replica with removed records may be waiting to join the ISR.
+constexpr Duration longest_removal_backoff = std::chrono::seconds(2);
 
 bool has_other_replicas(const Partition& partition) {
   return !partition.leads() || partition.leader_state()->has_followers();
 }
 
 bool needs_repair(const std::shared_ptr<Partition>& partition) {
-  return partition && partition->log().usable() && partition->log().damage().first_corrupt();
+  return partition && partition->log().usable() && partition->log().damage().first_to_repair();
 }
 
 Counter& repairs_counter(runtime::Shard& shard, const char* result) {
@@ -146,6 +148,7 @@ Task<> Repairs::run(Corrupt& corrupt) {
       RepairAttempt attempt(shard_, network_, config_, *image_, *partition);
       const bool has_changed =
           co_await accept_epochs_of_only_replica(attempt, partition->log().damage());
+      (void)co_await attempt.compare_removed();  // after a failure, the next start tries again
       co_await attempt.close();
       if (has_changed || has_sources(*partition)) continue;
       break;
@@ -161,8 +164,10 @@ Task<> Repairs::run(Corrupt& corrupt) {
     }
     failed_.add();
     record_repair_event(shard_, *partition, event_code::repair_failed, repaired.error().message());
+    const bool has_removed = !partition->log().damage().removed().ranges.empty();
     partition.reset();
-    backoff = std::clamp(backoff * 2, first_repair_backoff, longest_repair_backoff);
+    backoff = std::clamp(backoff * 2, first_repair_backoff,
+                         has_removed ? longest_removal_backoff : longest_repair_backoff);
     co_await corrupt.submitted.wait_until(shard_.clock(), shard_.clock().now() + backoff);
   }
   corrupt.is_running = false;
@@ -208,6 +213,10 @@ Task<Result<std::optional<Offset>>> Repairs::patch_all(std::shared_ptr<Partition
       record_repair_event(shard_, *partition, event_code::replica_repaired,
                           fmt::format("offset {} is no longer corrupt or missing", range.first));
     }
+  }
+  if (!tasks_.stopping()) {
+    const Result<std::optional<Offset>> removed = co_await attempt.compare_removed();
+    if (result && !*result) result = removed;
   }
   co_await attempt.close();
   co_return result;

@@ -9,6 +9,7 @@
 #include <cairn/replication/removal_bound.hpp>
 
 #include "remote_log.hpp"
+#include "removal_rules.hpp"
 
 namespace cairn::partition {
 
@@ -24,6 +25,8 @@ constexpr Duration joining_patience = std::chrono::milliseconds(50);
 constexpr std::int32_t joining_bytes = 2 << 20;
 /// For what is still done to a log because the leader before said so.
 constexpr Duration pause_of_changes = std::chrono::milliseconds(10);
+/// How often a replica that is kept out of the ISR checks whether it may fetch.
+constexpr Duration repair_poll_interval = std::chrono::milliseconds(250);
 /// How long a fetcher without partitions keeps its connection.
 constexpr Duration idle_connection_limit = std::chrono::seconds(5);
 
@@ -156,6 +159,10 @@ bool ReplicaFetcher::held_back(const Followed& one, Instant now) const {
   return group_.throttle_.exceeded(now);
 }
 
+bool ReplicaFetcher::awaits_repair(const Followed& one) const {
+  return is_kept_out_of_isr(*one.partition, *group_.image_, group_.config_.node_id);
+}
+
 void ReplicaFetcher::note_wishes() {
   const Instant now = group_.shard_.clock().now();
   for (auto it = unasked_.begin(); it != unasked_.end();) {
@@ -163,7 +170,8 @@ void ReplicaFetcher::note_wishes() {
     const FollowerLog log = one.partition->follower_log();
     const bool on_disk = !one.partition->flush_counts() || !one.state.must_flush(log);
     const bool settled = (on_disk || fetches_early(one)) && one.partition->at_rest();
-    if (one.busy || !one.state.may_ask(now) || !settled || held_back(one, now)) {
+    if (one.busy || !one.state.may_ask(now) || !settled || held_back(one, now) ||
+        awaits_repair(one)) {
       session_.remove(*it++);
       continue;
     }
@@ -187,6 +195,7 @@ std::optional<Instant> ReplicaFetcher::next_retry() const {
     Instant at = one.state.retry_at();
     if (!one.partition->at_rest()) at = std::max(at, now + pause_of_changes);
     if (held_back(one, now)) at = std::max(at, now + group_.throttle_.wait(now));
+    if (awaits_repair(one)) at = std::max(at, now + repair_poll_interval);
     if (!next || at < *next) next = at;
   }
   return next;

@@ -52,6 +52,7 @@ class ReplicaFetcher {
   bool fetches_early(const Followed& one) const;
   void note_wishes();
   bool held_back(const Followed& one, Instant now) const;
+  bool awaits_repair(const Followed& one) const;
   std::optional<Instant> next_retry() const;
   Duration patience() const;
   runtime::Task<> fetch_once();

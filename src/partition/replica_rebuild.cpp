@@ -2,13 +2,15 @@
 // Replaces a corrupt part of a replica by replicating it again, where no patch fits (repairs.hpp).
 // Invariant: records are discarded only while the replica can neither be elected nor be added to
 // the ISR. It stops fetching, and the controller then removes it in a new leader epoch, in which
-// the leader has not seen it.
+// the leader has not seen it. A replica that is kept out of the ISR is in that state already.
 #include <algorithm>
 
 #include <cairn/base/mutant.hpp>
 #include <cairn/partition/log_evidence.hpp>
 #include <cairn/partition/partition.hpp>
 #include <cairn/partition/replication.hpp>
+
+#include "removal_rules.hpp"
 
 namespace cairn::partition {
 
@@ -33,12 +35,18 @@ bool has_enough_others(const metadata::Partition& state, BrokerId self, std::int
 
 Task<Result<>> Replication::rebuild(std::shared_ptr<Partition> partition, Offset from) {
   const replication::ReplicaKey key = partition->key();
-  // This report changes nothing. It shows whether the controller would remove a paused replica.
-  std::vector<metadata::LogReport> trial{{.topic = key.topic, .partition = key.partition}};
-  CO_TRY(co_await controller_.report_logs(std::move(trial)));
+  const bool is_out = is_kept_out_of_isr(*partition, *image_, self_);
+  if (!is_out) {
+    // This report changes nothing. It shows whether the controller would remove a paused replica.
+    std::vector<metadata::LogReport> trial{{.topic = key.topic, .partition = key.partition}};
+    CO_TRY(co_await controller_.report_logs(std::move(trial)));
+  }
   const metadata::Partition* state = state_of(key);
   if (state == nullptr) co_return fail(ErrorCode::unknown_topic_or_partition, "it was removed");
-  if (!has_enough_others(*state, self_, partition->min_isr())) {
+  if (is_out && (state->leader == no_broker || state->leader == self_)) {
+    co_return fail(ErrorCode::leader_not_available, "no other replica leads the partition");
+  }
+  if (!is_out && !has_enough_others(*state, self_, partition->min_isr())) {
     // Clients can at least read from an intact replica.
     if (partition->leads()) (void)co_await request_removal(*partition);
     co_return fail(ErrorCode::not_enough_replicas,
@@ -46,7 +54,7 @@ Task<Result<>> Replication::rebuild(std::shared_ptr<Partition> partition, Offset
   }
   fetchers_.pause(key);
   Result<> done;
-  if (!MUTANT("D6")) done = co_await leave_isr(*partition);
+  if (!is_out && !MUTANT("D6")) done = co_await leave_isr(*partition);
   if (done) done = co_await partition->discard_as_follower(partition->leader_epoch(), from);
   fetchers_.resume(key);
   if (state_of(key) != nullptr && !partition->leads() && partition->leader() != self_) {

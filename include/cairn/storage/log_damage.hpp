@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is known to be wrong with a log: records that may be missing at its end, and corrupt or
-// missing ranges inside it. Only the loss survives a restart; reads and the scrub find the ranges
-// again. Invariant: the ranges are sorted and do not overlap. Owner: LogFiles.
+// What is known to be wrong with a log: records that may be missing at its end, records that
+// `cairn log repair` has removed, and corrupt or missing ranges. Only the first two survive a
+// restart; reads and the scrub find the ranges again. Invariant: the ranges are sorted and do not
+// overlap. Owner: LogFiles.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -26,12 +28,31 @@ struct CorruptRange {
   bool operator==(const CorruptRange&) const = default;
 };
 
+/// `cairn log repair` has removed the records of the offsets [first, next).
+struct RemovedRange {
+  Offset first, next;
+
+  auto operator<=>(const RemovedRange&) const = default;
+};
+
+/// The removed ranges that another replica may still have (removed_records.hpp).
+struct RemovedRecords {
+  std::set<RemovedRange> ranges;
+  /// The leader epoch in which no in-sync replica could serve them.
+  std::optional<Epoch> unavailable_in;
+};
+
 class LogDamage {
  public:
   /// Set if records that had been flushed are or may be missing at the log's end: the high
   /// watermark that was known.
   std::optional<Offset> loss() const { return loss_; }
   void set_loss(std::optional<Offset> high_watermark) { loss_ = high_watermark; }
+
+  RemovedRecords& removed() { return removed_; }
+  const RemovedRecords& removed() const { return removed_; }
+  /// The lowest offset that is corrupt, missing or removed.
+  std::optional<Offset> first_to_repair() const;
 
   /// The first offset of the lowest corrupt or missing range that is not repaired yet.
   std::optional<Offset> first_corrupt() const;
@@ -65,6 +86,7 @@ class LogDamage {
 
  private:
   std::optional<Offset> loss_;
+  RemovedRecords removed_;
   std::vector<CorruptRange> ranges_;
   std::uint32_t new_count_ = 0;
   std::uint32_t patches_ = 0;

@@ -99,9 +99,9 @@ void add_topic_traffic(const Broker& broker, status::Report& report) {
 void add_if_damaged(const partition::Partition& partition, status::Report& report) {
   const auto& damage = partition.records().local_log().damage();
   const bool is_ahead = partition.is_ahead_of_metadata();
-  if (!damage.first_corrupt() && !damage.loss() && !is_ahead) return;
+  if (!damage.first_to_repair() && !damage.loss() && !is_ahead) return;
   report.damaged_replicas.push_back({.partition = partition.id(),
-                                     .first_corrupt = damage.first_corrupt().value_or(no_offset),
+                                     .first_corrupt = damage.first_to_repair().value_or(no_offset),
                                      .loss = damage.loss().value_or(no_offset),
                                      .is_ahead_of_metadata = is_ahead});
 }

@@ -15,6 +15,7 @@
 #include "core/output.hpp"
 #include "log_commands.hpp"
 #include "log_paths.hpp"
+#include "voter_probe.hpp"
 
 namespace cairn::cli {
 
@@ -30,6 +31,7 @@ struct RescueArguments {
   std::vector<std::string> partitions;  // TOPIC=COUNT
   std::vector<std::string> tiered;
   bool keeps_records = false;
+  bool is_confirmed = false;
   bool dry_run = false;
 };
 
@@ -93,25 +95,25 @@ Task<std::string> find_stray_log(runtime::Disk& disk, const std::string& directo
   co_return std::string();
 }
 
-/// Whether the voter is the leader of its quorum.
-Task<bool> leads(Session& session, const raft::Voter& voter) {
-  if (voter.endpoints.empty()) co_return false;
+Task<VoterProbe> probe_voter(Session& session, const raft::Voter& voter) {
+  if (voter.endpoints.empty()) {
+    co_return VoterProbe{VoterProbe::Role::unknown, "the metadata has no address for it"};
+  }
   const raft::Endpoint& at = voter.endpoints.front();
   transport::Peer peer(session.shard, session.network, {at.host, at.port}, {});
   protocol::DescribeQuorumRequest request;
   auto& topic = request.topics.emplace_back();
   topic.topic_name = log::metadata_topic_name;
   topic.partitions.emplace_back();
-  const Instant deadline = session.shard.clock().now() + std::chrono::seconds(1);
+  const Instant deadline = session.shard.clock().now() + std::chrono::seconds(3);
   const auto result = co_await peer.call_by(std::move(request), std::nullopt, deadline);
   co_await peer.stop();
-  co_return result && !result->topics.empty() && !result->topics.front().partitions.empty() &&
-      result->topics.front().partitions.front().error_code == ErrorCode::none;
+  co_return read_voter_probe(result);
 }
 
 /// Returns the reason why a new quorum must not replace the existing one, or an empty string.
 Task<std::string> find_objection(Session& session, const RescuedDirectory& at,
-                                 const raft::VoterSet& voters) {
+                                 const raft::VoterSet& voters, const RescueArguments& arguments) {
   std::vector<BrokerId> ids;
   for (const raft::Voter& voter : voters.voters()) ids.push_back(voter.key.id);
   if (!ids.empty() && voters.find(at.meta.node_id) == nullptr) {
@@ -120,13 +122,27 @@ Task<std::string> find_objection(Session& session, const RescuedDirectory& at,
         "its node.id and an empty directory, and pass this copy of the metadata with --from",
         at.meta.node_id, name_all("controller", ids));
   }
+  std::vector<BrokerId> unknown;
   for (const raft::Voter& voter : voters.voters()) {
-    if (voter.key.id == at.meta.node_id || !co_await leads(session, voter)) continue;
+    if (voter.key.id == at.meta.node_id) continue;
+    const VoterProbe probe = co_await probe_voter(session, voter);
+    if (probe.role == VoterProbe::Role::unknown) {
+      say("cannot tell whether controller {} leads a quorum: {}\n", voter.key.id, probe.reason);
+      unknown.push_back(voter.key.id);
+    }
+    if (probe.role != VoterProbe::Role::leader) continue;
     co_return fmt::format(
         "the cluster still has a quorum, led by controller {}: empty {}/{} and start this node, "
         "which then fetches the metadata from the leader",
         voter.key.id, at.path, log::metadata_log_directory);
   }
+  if (unknown.empty() || arguments.is_confirmed) co_return std::string();
+  std::string objection = fmt::format(
+      "the cluster may still have a quorum, whose later metadata a rescue would discard: make sure "
+      "that {} cannot be running, and then add --yes",
+      name_all("controller", unknown));
+  if (!arguments.dry_run) co_return objection;
+  say("{}\n", objection);
   co_return std::string();
 }
 
@@ -185,7 +201,7 @@ Task<int> rescue_node(Session& session, Node& node, std::string from,
     co_return refuse(fmt::format("{} cannot be read: {}", from, salvaged.error().why));
   }
   RescuedDirectory& at = node.directories[node.metadata];
-  const std::string objection = co_await find_objection(session, at, salvaged->voters);
+  const std::string objection = co_await find_objection(session, at, salvaged->voters, arguments);
   if (!objection.empty()) co_return refuse(objection);
   // Brokers identify the quorum by its voters' directory IDs, so reuse the ID of the lost disk.
   const raft::Voter* const before = salvaged->voters.find(at.meta.node_id);
@@ -270,6 +286,8 @@ void add_log_rescue(CLI::App& log, Program& program) {
   command->add_flag("--keep-records", arguments->keeps_records,
                     "Make the retention of all topics unlimited, because the metadata may lack "
                     "later changes of it");
+  command->add_flag("-y,--yes", arguments->is_confirmed,
+                    "Confirm that the controllers that cannot be reached are stopped or destroyed");
   command->add_flag("-n,--dry-run", arguments->dry_run,
                     "Print what would be rebuilt without changing anything");
   choose(*command, program, arguments, rescue);

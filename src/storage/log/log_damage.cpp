@@ -5,6 +5,12 @@
 
 namespace cairn::storage {
 
+std::optional<Offset> LogDamage::first_to_repair() const {
+  if (removed_.ranges.empty()) return first_corrupt();
+  const Offset removed = removed_.ranges.begin()->first;
+  return std::min(removed, first_corrupt().value_or(removed));
+}
+
 std::optional<Offset> LogDamage::first_corrupt() const {
   if (ranges_.empty()) return std::nullopt;
   return ranges_.front().first;

@@ -5,6 +5,7 @@
 
 #include <cairn/base/mutant.hpp>
 #include <cairn/storage/partition_log.hpp>
+#include <cairn/storage/removed_records.hpp>
 
 #include "recovery/loss_marker.hpp"
 #include "segment.hpp"
@@ -79,6 +80,10 @@ runtime::Task<Result<>> PartitionLog::become_copy_of(const PartitionLog& origina
   if (const auto loss = original.damage().loss()) {
     CO_TRY(co_await write_loss_marker(environment_.disk, files_.directory(), *loss));
     damage().set_loss(loss);
+  }
+  const std::set<RemovedRange> removed = original.damage().removed().ranges;
+  for (const RemovedRange& range : removed) {
+    CO_TRY(co_await write_removal_marker(environment_.disk, files_.directory(), range));
   }
   CO_TRY(co_await flush());
   co_return co_await make_names_durable();

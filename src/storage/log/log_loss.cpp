@@ -9,6 +9,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/required.hpp>
 #include <cairn/storage/log_verification.hpp>
+#include <cairn/storage/removed_records.hpp>
 
 #include "log_truncation.hpp"
 #include "recovery/loss_marker.hpp"
@@ -90,6 +91,16 @@ runtime::Task<> undo_discard(PartitionLog& log, std::string copy, Offset loss) {
   (void)co_await disk.remove(log.files().path(loss_marker_name(loss)));
 }
 
+/// The loss marker covers the ranges that were discarded.
+runtime::Task<Result<>> forget_discarded_removals(PartitionLog& log) {
+  const std::set<RemovedRange> ranges = log.damage().removed().ranges;
+  for (const RemovedRange& range : ranges) {
+    if (std::max(range.first, log.log_start()) < log.log_end()) continue;
+    CO_TRY(co_await forget_removal(log, range));
+  }
+  co_return Result<>();
+}
+
 runtime::Task<Result<>> remove_loss_from_disk(PartitionLog& log) {
   if (!log.on_disk()) co_return Result<>();
   if (const Offset loss = required(log.damage().loss()); log.log_end() < loss) {
@@ -147,7 +158,7 @@ runtime::Task<Result<>> PartitionLog::discard_from(Offset offset) {
     runtime::Task<Result<>> cut = restarts ? truncation.fully(earliest()) : truncation.to(offset);
     if (restarts) cut = restart_atomically(*this, std::move(cut));
     done = co_await std::move(cut);
-    if (done) co_return done;
+    if (done) co_return co_await forget_discarded_removals(*this);
     // Once the truncation has begun, the marker and the copy must stay.
     if ((restarts || generation != generation_) && !healthy()) co_return done;
     keep_segments_from(files_, 0, nullptr);

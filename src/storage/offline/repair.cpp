@@ -5,13 +5,15 @@
 #include <limits>
 #include <map>
 
+#include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/names.hpp>
-#include <cairn/record/builder.hpp>
 #include <cairn/storage/partition_log.hpp>
+#include <cairn/storage/removed_records.hpp>
 #include <cairn/storage/verify.hpp>
 
+#include "cuts.hpp"
 #include "recovery/loss_marker.hpp"
 #include "recovery/set_aside.hpp"
 
@@ -28,6 +30,11 @@ std::string name_of(const std::string& directory) {
   return directory.substr(directory.rfind('/') + 1);
 }
 
+/// A partition's entries in the checkpoints, from before the repair lowers them.
+struct KnownOffsets {
+  Offset log_start, recovery_point;
+};
+
 struct Repairer {
   Environment& environment;
   RepairOptions options;
@@ -43,14 +50,16 @@ struct Repairer {
     done.complete = false;
   }
 
-  runtime::Task<Result<>> take_out(std::string file, std::vector<Loss> losses);
-  runtime::Task<Result<>> write_anew(std::string file, std::vector<Loss> losses, std::string kept,
-                                     std::uint64_t size);
-  runtime::Task<Result<>> copy_sound(std::string file, std::vector<Loss> losses, std::string to,
+  void report(const std::string& where, const Ending& ending);
+  runtime::Task<Result<>> remove_losses(const PartitionFindings& found, Offset recovery_point);
+  runtime::Task<Result<>> take_out(std::string file, std::vector<SegmentCut> cuts);
+  runtime::Task<Result<>> write_anew(std::string file, std::vector<SegmentCut> cuts,
+                                     std::string kept, std::uint64_t size);
+  runtime::Task<Result<>> copy_sound(std::string file, std::vector<SegmentCut> cuts, std::string to,
                                      std::uint64_t size);
   runtime::Task<Result<>> remove_unfinished(const PartitionFindings& found);
   runtime::Task<Result<>> recover(const PartitionFindings& found, Offset log_start);
-  runtime::Task<Result<>> partition(const PartitionFindings& found, Offset log_start);
+  runtime::Task<Result<>> partition(const PartitionFindings& found, KnownOffsets known);
   runtime::Task<Result<>> beside(std::string directory, Offsets ends, bool incomplete);
   runtime::Task<Result<>> checkpoint(std::string directory, log::Checkpoint kind,
                                      const Offsets& ends);
@@ -58,10 +67,19 @@ struct Repairer {
   runtime::Task<Result<>> set_aside(std::string file, const char* cause = "is invalid");
 };
 
+bool is_metadata_log(const std::string& directory) {
+  return directory.ends_with(log::metadata_log_directory);
+}
+
 /// What a snapshot of the metadata holds is not lost, and nothing behind it need go.
+bool is_held_by_snapshot(const PartitionFindings& found) {
+  if (found.losses.empty()) return false;
+  const Loss& last = found.losses.back();
+  return last.first < last.next && last.next <= found.snapshot_end;
+}
+
 CutExtent extent_for(const PartitionFindings& found, CutExtent asked) {
-  const bool held = !found.losses.empty() && found.losses.back().next <= found.snapshot_end;
-  return held ? CutExtent::batch : asked;
+  return is_held_by_snapshot(found) ? CutExtent::batch : asked;
 }
 
 /// What leaves the segment with this base, in order.
@@ -86,19 +104,68 @@ Offset end_of(const PartitionFindings& found, CutExtent extent) {
   return extent == CutExtent::batch || last.empty() ? found.log_end : last.front().first;
 }
 
-/// An empty batch can say so.
-bool leaves_hole(const Loss& loss) {
-  return loss.next > loss.first &&
-         loss.next - loss.segment <= std::numeric_limits<std::int32_t>::max();
+void Repairer::report(const std::string& where, const Ending& ending) {
+  const std::string subject = fmt::format("{}: the transaction of producer {} at offsets {} to {}",
+                                          where, ending.producer, ending.first, ending.last);
+  const bool is_unknown = ending.basis == Ending::Basis::unknown;
+  const char* outcome = ending.type == record::ControlType::commit ? "committed" : "aborted";
+  const std::string state = is_unknown ? "has an UNKNOWN outcome" : fmt::format("was {}", outcome);
+  if (ending.offset == no_offset) {
+    say(fmt::format("{} {}; it stays open, and the producer's next marker decides it", subject,
+                    state));
+  } else if (is_unknown) {
+    say(
+        fmt::format("{} {}; a new marker at offset {} aborts it, so check whether its records must "
+                    "be produced again",
+                    subject, state, ending.offset));
+  } else {
+    say(fmt::format("{} {}; its marker is written again at offset {}", subject, state,
+                    ending.offset));
+  }
+  if (!is_unknown && ending.offset != no_offset) return;
+  done.complete = false;
+  // The lines are lost if the repair fails later, and the next run no longer sees this transaction.
+  if (acts()) logging::error("{}", done.lines.back());
 }
 
-runtime::Task<Result<>> Repairer::take_out(std::string file, std::vector<Loss> losses) {
+runtime::Task<Result<>> Repairer::remove_losses(const PartitionFindings& found,
+                                                Offset recovery_point) {
+  std::vector<Loss> removed;
+  for (const Offset base : found.bases) {
+    std::ranges::copy(losses_in(found, base, options.extent), std::back_inserter(removed));
+  }
+  CO_TRY(const CutPlan plan, co_await plan_cuts(environment, found, removed, recovery_point));
+  // Only now: an absent transaction index would show that nothing was aborted.
+  CO_TRY(co_await set_aside_unreadable(found));
+  for (const Ending& ending : plan.unended) report(found.directory, ending);
+  // Valid batches behind the corruption may have been acknowledged, whatever the checkpoints say.
+  if (acts() && end_of(found, options.extent) < found.log_end) {
+    CO_TRY(co_await write_loss_marker(environment.disk, found.directory, Offset(0)));
+  }
+  for (const Offset base : found.bases) {
+    std::vector<SegmentCut> cuts;
+    std::ranges::copy_if(plan.cuts, std::back_inserter(cuts),
+                         [&](const SegmentCut& cut) { return cut.loss.segment == base; });
+    if (cuts.empty()) continue;
+    std::string file = found.directory + "/" + log::file_name(base, FileKind::segment);
+    // One that the segment before it reaches into is no part of this log.
+    const bool stale = cuts.front().loss.from == 0 && cuts.front().loss.first > base;
+    if (stale) {
+      CO_TRY(co_await set_aside(std::move(file)));
+    } else {
+      CO_TRY(co_await take_out(std::move(file), std::move(cuts)));
+    }
+  }
+  co_return Result<>();
+}
+
+runtime::Task<Result<>> Repairer::take_out(std::string file, std::vector<SegmentCut> cuts) {
   CO_TRY(const runtime::FileStatus status, co_await environment.disk.stat(file));
-  const std::uint64_t from = losses.front().from;
+  const std::uint64_t from = cuts.front().loss.from;
   std::string kept;
   if (from < status.size) {
     CO_TRY(kept, co_await name_for_tail(environment.disk, file, from));
-    for (const Loss& loss : losses) {
+    for (const auto& [loss, endings] : cuts) {
       const std::uint64_t to = std::min(loss.to, status.size);
       if (loss.from < to) {
         say(fmt::format("{}: bytes {} to {} are removed, where offset {} was expected", file,
@@ -107,22 +174,31 @@ runtime::Task<Result<>> Repairer::take_out(std::string file, std::vector<Loss> l
     }
     say(fmt::format("{}: the original data from byte {} onward is kept as {}", file, from, kept));
   }
-  for (const Loss& loss : losses) {
-    if (!leaves_hole(loss)) continue;
-    say(fmt::format("{}: offsets {} to {} are lost; an empty batch replaces them", file, loss.first,
-                    loss.next - 1));
+  const std::string directory = runtime::parent_directory(file);
+  for (const SegmentCut& cut : cuts) {
+    const RemovedRange range{cut.loss.first, cut.loss.next};
+    if (range.first >= range.next) continue;
+    say(
+        fmt::format("{}: offsets {} to {} are lost here; the broker fetches them again if another "
+                    "replica has them",
+                    file, range.first, range.next - 1));
+    for (const Ending& ending : cut.endings) report(file, ending);
+    // Before the segment changes, because its empty batches are valid and hide the loss.
+    if (acts() && !is_metadata_log(directory) && !MUTANT("FIX1")) {
+      CO_TRY(co_await write_removal_marker(environment.disk, directory, range));
+    }
   }
   if (!acts()) co_return Result<>();
-  co_return co_await write_anew(std::move(file), std::move(losses), std::move(kept), status.size);
+  co_return co_await write_anew(std::move(file), std::move(cuts), std::move(kept), status.size);
 }
 
 /// The old segment stays whole until the new one takes its place.
-runtime::Task<Result<>> Repairer::write_anew(std::string file, std::vector<Loss> losses,
+runtime::Task<Result<>> Repairer::write_anew(std::string file, std::vector<SegmentCut> cuts,
                                              std::string kept, std::uint64_t size) {
   runtime::Disk& disk = environment.disk;
-  const Loss first = losses.front();
+  const Loss first = cuts.front().loss;
   const std::string fresh = file + std::string(unfinished_suffix);
-  Result<> made = co_await copy_sound(file, std::move(losses), fresh, size);
+  Result<> made = co_await copy_sound(file, std::move(cuts), fresh, size);
   if (made && !kept.empty()) made = co_await keep_tail(disk, file, first.from, std::move(kept));
   if (!made) {
     co_await disk.remove(fresh);
@@ -140,21 +216,22 @@ runtime::Task<Result<>> Repairer::write_anew(std::string file, std::vector<Loss>
 }
 
 /// What is sound, and empty batches for what is lost.
-runtime::Task<Result<>> Repairer::copy_sound(std::string file, std::vector<Loss> losses,
+runtime::Task<Result<>> Repairer::copy_sound(std::string file, std::vector<SegmentCut> cuts,
                                              std::string to, std::uint64_t size) {
   CO_TRY(const auto source, co_await environment.disk.open(file, runtime::OpenMode::read));
   CO_TRY(const auto target, co_await environment.disk.open(to, runtime::OpenMode::create));
   CO_TRY(co_await target->truncate(0));
   std::uint64_t from = 0, at = 0;
-  for (const Loss& loss : losses) {
+  for (const SegmentCut& cut : cuts) {
+    const Loss& loss = cut.loss;
     CO_TRY(co_await copy_bytes(*source, from, loss.from, *target, at));
     at += loss.from - from;
     from = std::min(loss.to, size);
-    if (!leaves_hole(loss)) continue;
-    const Bytes batch = record::empty_batch(loss.first, loss.next, loss.epoch);
-    const BytesView parts[] = {batch};
+    const Bytes batches = replacement_for(cut);
+    if (batches.empty()) continue;
+    const BytesView parts[] = {batches};
     CO_TRY(co_await target->write_at(at, parts));
-    at += batch.size();
+    at += batches.size();
   }
   CO_TRY(co_await copy_bytes(*source, from, size, *target, at));
   co_return co_await target->sync();
@@ -208,11 +285,19 @@ runtime::Task<Result<>> Repairer::set_aside_unreadable(const PartitionFindings& 
   co_return Result<>();
 }
 
-runtime::Task<Result<>> Repairer::partition(const PartitionFindings& found, Offset log_start) {
+runtime::Task<Result<>> Repairer::partition(const PartitionFindings& found, KnownOffsets known) {
   CO_TRY(co_await remove_unfinished(found));
   if (!found.damaged()) co_return Result<>();
-  if (found.directory.ends_with(log::metadata_log_directory) && !found.incomplete) {
+  // A voter must not vote with lost metadata, and a repair would hide the loss from its start.
+  if (is_metadata_log(found.directory) && !is_held_by_snapshot(found) &&
+      !(found.incomplete && MUTANT("FIX8"))) {
     say(found.directory + ": skipped; the node always recovers the metadata log at startup");
+    const bool is_only_torn = found.losses.size() == 1 && found.losses[0].first == found.log_end;
+    if (found.incomplete && !is_only_torn) {
+      give_up({found.directory, Severity::damage,
+               "metadata is missing: start the node, which fetches it from the other controllers, "
+               "or run `cairn log rescue` if there are none"});
+    }
     co_return Result<>();
   }
   for (const Finding& finding : found.findings) {
@@ -225,21 +310,9 @@ runtime::Task<Result<>> Repairer::partition(const PartitionFindings& found, Offs
     give_up({found.directory, Severity::damage, "some of its data cannot be read from disk"});
     co_return Result<>();
   }
-  CO_TRY(co_await set_aside_unreadable(found));
-  for (const Offset base : found.bases) {
-    std::vector<Loss> losses = losses_in(found, base, options.extent);
-    if (losses.empty()) continue;
-    std::string file = found.directory + "/" + log::file_name(base, FileKind::segment);
-    // One that the segment before it reaches into is no part of this log.
-    const bool stale = losses.front().from == 0 && losses.front().first > base;
-    if (stale) {
-      CO_TRY(co_await set_aside(std::move(file)));
-    } else {
-      CO_TRY(co_await take_out(std::move(file), std::move(losses)));
-    }
-  }
+  CO_TRY(co_await remove_losses(found, known.recovery_point));
   if (found.first_damaged) {
-    CO_TRY(co_await recover(found, log_start));
+    CO_TRY(co_await recover(found, known.log_start));
   }
   co_return Result<>();
 }
@@ -298,21 +371,22 @@ runtime::Task<Result<>> Repairer::set_aside(std::string file, const char* cause)
   co_return co_await environment.disk.rename(std::move(file), std::move(kept));
 }
 
-/// What the checkpoint beside a partition's directory says of where its log starts.
-runtime::Task<Offsets> log_starts(runtime::Disk& disk, std::string directory) {
-  Offsets starts;
-  const auto content = co_await runtime::read_file(
-      disk, directory + "/" + std::string(log::file_name(log::Checkpoint::log_start)));
+/// The entries of a log directory's checkpoint. An invalid one has none.
+runtime::Task<Offsets> read_offsets(runtime::Disk& disk, std::string directory,
+                                    log::Checkpoint kind) {
+  Offsets offsets;
+  const auto content =
+      co_await runtime::read_file(disk, directory + "/" + std::string(log::file_name(kind)));
   const auto entries = content ? log::decode_offset_checkpoint(*content)
                                : Result<std::vector<log::PartitionOffset>>();
-  if (!entries) co_return starts;
-  for (const auto& entry : *entries) starts[log::directory_name(entry.partition)] = entry.offset;
-  co_return starts;
+  if (!entries) co_return offsets;
+  for (const auto& entry : *entries) offsets[log::directory_name(entry.partition)] = entry.offset;
+  co_return offsets;
 }
 
-Offset start_of(const Offsets& starts, const std::string& directory) {
-  const auto at = starts.find(name_of(directory));
-  return at == starts.end() ? Offset(0) : at->second;
+Offset offset_in(const Offsets& offsets, const std::string& directory) {
+  const auto at = offsets.find(name_of(directory));
+  return at == offsets.end() ? Offset(0) : at->second;
 }
 
 }  // namespace
@@ -321,10 +395,13 @@ runtime::Task<Result<Repairs>> repair_partition(Environment& environment, Partit
                                                 RepairOptions options) {
   Repairer repairer(environment, options);
   const std::string directory = runtime::parent_directory(found.directory);
-  const Offsets starts = co_await log_starts(environment.disk, directory);
+  runtime::Disk& disk = environment.disk;
+  const Offsets starts = co_await read_offsets(disk, directory, log::Checkpoint::log_start);
+  const Offsets points = co_await read_offsets(disk, directory, log::Checkpoint::recovery_point);
   Offsets end = {{name_of(found.directory), end_of(found, options.extent)}};
   CO_TRY(co_await repairer.beside(directory, std::move(end), found.incomplete));
-  CO_TRY(co_await repairer.partition(found, start_of(starts, found.directory)));
+  const KnownOffsets known{offset_in(starts, found.directory), offset_in(points, found.directory)};
+  CO_TRY(co_await repairer.partition(found, known));
   co_return std::move(repairer.done);
 }
 
@@ -332,7 +409,9 @@ runtime::Task<Result<Repairs>> repair_log_directory(Environment& environment, st
                                                     DirectoryFindings found,
                                                     RepairOptions options) {
   Repairer repairer(environment, options);
-  const Offsets starts = co_await log_starts(environment.disk, directory);
+  runtime::Disk& disk = environment.disk;
+  const Offsets starts = co_await read_offsets(disk, directory, log::Checkpoint::log_start);
+  const Offsets points = co_await read_offsets(disk, directory, log::Checkpoint::recovery_point);
   Offsets ends;
   bool incomplete = false;
   for (const PartitionFindings& partition : found.partitions) {
@@ -341,7 +420,9 @@ runtime::Task<Result<Repairs>> repair_log_directory(Environment& environment, st
   }
   CO_TRY(co_await repairer.beside(directory, std::move(ends), incomplete));
   for (const PartitionFindings& partition : found.partitions) {
-    CO_TRY(co_await repairer.partition(partition, start_of(starts, partition.directory)));
+    const KnownOffsets known{offset_in(starts, partition.directory),
+                             offset_in(points, partition.directory)};
+    CO_TRY(co_await repairer.partition(partition, known));
   }
   for (const Finding& finding : found.findings) {
     if (finding.severity == Severity::note || finding.file.ends_with("-checkpoint")) continue;

@@ -8,6 +8,7 @@
 #include <cairn/log/names.hpp>
 #include <cairn/log/producer_snapshot.hpp>
 #include <cairn/storage/meta_properties.hpp>
+#include <cairn/storage/removed_records.hpp>
 #include <cairn/storage/verify.hpp>
 
 #include "log/lost_segment.hpp"
@@ -83,6 +84,9 @@ void PartitionCheck::sort_names() {
       } else if (parse_loss_marker(name)) {
         say(name, Severity::note,
             "records may be missing: the replica must catch up with a leader");
+      } else if (parse_removal_marker(name)) {
+        say(name, Severity::note,
+            "a repair has removed these offsets: the broker fetches them from another replica");
       } else if (parse_rebuild_marker(name)) {
         say(name, Severity::note, "a rebuild was interrupted: the next start empties the log");
       } else if (is_discarded_file(name)) {

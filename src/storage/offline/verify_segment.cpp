@@ -136,6 +136,7 @@ void SegmentCheck::check_batch(const record::BatchView& batch, std::uint64_t pos
     state_.compacted = true;
   }
   behind_loss_ = false;
+  if (batch.record_count() == 0) state_.last_empty = batch.last_offset();
   ++report_.batches;
   report_.records += static_cast<std::uint64_t>(std::max(batch.record_count(), 0));
   const record::DecompressionLimit no_limit{.max_output = SIZE_MAX};
@@ -265,8 +266,10 @@ void SegmentCheck::check_end(std::uint64_t end) {
   if (!state_.producers_known) return;
   for (const auto& transaction : aborted_) {
     const bool there = std::ranges::any_of(*recorded_, [&](const auto& entry) {
-      return entry.producer_id == transaction.producer_id &&
-             entry.first_offset == transaction.first_offset &&
+      const bool has_start =
+          entry.first_offset == transaction.first_offset ||
+          entry.first_offset <= std::min(transaction.first_offset, state_.last_empty);
+      return entry.producer_id == transaction.producer_id && has_start &&
              entry.last_offset == transaction.last_offset;
     });
     if (there) continue;

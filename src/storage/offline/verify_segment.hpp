@@ -26,6 +26,8 @@ struct VerifyState {
   log::ProducerState producers;
   /// Whether `producers` knows every transaction that may be open at the first segment.
   bool producers_known = false;
+  /// The last offset of an empty batch. A repair may have removed a transaction's first batch.
+  Offset last_empty = no_offset;
   std::optional<log::EpochCache> epochs = {};  // of the checkpoint, if it reads
   bool epochs_wrong = false;                   // said already
 };

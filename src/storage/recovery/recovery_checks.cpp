@@ -6,6 +6,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/storage/removed_records.hpp>
 
 #include "log/saved_start.hpp"
 #include "log/segment_walk.hpp"
@@ -64,6 +65,7 @@ bool is_or_was_compacted(const OpenLog& request) {
 void read_loss_marker(const std::set<std::string, std::less<>>& names, LogDamage& damage) {
   for (const std::string& name : names) {
     if (const auto loss = parse_loss_marker(name)) damage.set_loss(std::max(loss, damage.loss()));
+    if (const auto range = parse_removal_marker(name)) damage.removed().ranges.insert(*range);
   }
 }
 

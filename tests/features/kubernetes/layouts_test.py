@@ -105,7 +105,7 @@ def test_volumes_outlast_the_release_and_one_of_them_restores_the_cluster(namesp
     namespace("delete", "pvc", "data-cairn-1", "data-cairn-2")
     release.upgrade(stopped=["cairn-0"])
     await_state(lambda: "the Helm value stopped" in release.log(0), "the wait of the stopped pod")
-    release.cairn("log", "rescue", "/var/lib/cairn")
+    release.cairn("log", "rescue", "--yes", "/var/lib/cairn")
     release.upgrade(stopped=[])
     await_state(lambda: release.refresh_volumes() or all("ready node.id" in release.log(index) for index in range(3)), "the start")
     release.cairn("cluster", "elect", "unclean", "--all")
