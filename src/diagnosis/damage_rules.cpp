@@ -54,8 +54,8 @@ constexpr DamageText only_remote{
 constexpr DamageText was_truncated{
     "broker {0} has truncated committed records of {1}",
     "the leader lacked records that may have been acknowledged, after an unclean election or a "
-    "loss "
-    "on several disks; read the saved file with `cairn log dump`, and produce the records again",
+    "loss on several disks; read the saved file with `cairn log dump`, and produce the records "
+    "again",
     "cairn log dump --help"};
 constexpr DamageText behind_log{
     "broker {0} does not serve {1}",

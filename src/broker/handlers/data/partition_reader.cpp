@@ -134,7 +134,7 @@ runtime::Task<PartitionReader::Data> PartitionReader::read(FetchedPartition& one
       describe(one, data);
       data.diverging_epoch.epoch = one.diverging->epoch.value();
       data.diverging_epoch.end_offset = one.diverging->end_offset.value();
-      const auto corrupt = one.partition->records().local_log().damage().first_corrupt();
+      const auto corrupt = one.partition->records().local_log().damage().first_to_repair();
       if (corrupt && replica_ == partition::debugging_replica_id)
         replication::set_first_corrupt(data, *corrupt);
     } else if (one.nearer != no_broker) {
