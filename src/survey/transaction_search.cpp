@@ -20,7 +20,6 @@ PartitionsByLeader by_leader(const std::vector<client::TopicMetadata>& topics) {
   PartitionsByLeader out;
   for (const auto& topic : topics) {
     for (const auto& partition : topic.partitions) {
-      if (partition.leader == no_broker) continue;
       out[partition.leader].push_back({topic.name, partition.index});
     }
   }

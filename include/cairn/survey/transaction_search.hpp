@@ -19,7 +19,7 @@ struct OpenTransactions {
 };
 
 using PartitionsByLeader = std::map<BrokerId, client::Partitions>;
-/// Groups partitions by leader, and omits those without one.
+/// Groups partitions by leader. Those without one are under no_broker, and cannot be checked.
 PartitionsByLeader by_leader(const std::vector<client::TopicMetadata>& topics);
 
 runtime::Task<Result<OpenTransactions>> find_open_transactions(client::Admin& admin,

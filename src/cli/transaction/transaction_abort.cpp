@@ -102,6 +102,7 @@ Task<int> abort_at_offset(Admin& admin, Globals globals, AbortArguments argument
   const auto topics = co_await admin.describe_topics({arguments.topic});
   if (!topics) co_return report(globals, doing, topics.error());
   PartitionsByLeader where = by_leader(*topics);
+  where.erase(no_broker);
   std::erase_if(where,
                 [&](const auto& each) { return !std::ranges::count(each.second, partition); });
   if (where.empty()) {
