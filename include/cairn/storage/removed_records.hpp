@@ -17,6 +17,7 @@ std::optional<RemovedRange> parse_removal_marker(std::string_view name);
 /// The marker survives a crash on return.
 runtime::Task<Result<>> write_removal_marker(runtime::Disk& disk, std::string directory,
                                              RemovedRange range);
+runtime::Task<Result<>> copy_removal_markers(const PartitionLog& original, PartitionLog& copy);
 /// Deletes the marker. One that returns after a crash only repeats the comparison.
 runtime::Task<Result<>> forget_removal(PartitionLog& log, RemovedRange range);
 

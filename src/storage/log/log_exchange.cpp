@@ -81,10 +81,7 @@ runtime::Task<Result<>> PartitionLog::become_copy_of(const PartitionLog& origina
     CO_TRY(co_await write_loss_marker(environment_.disk, files_.directory(), *loss));
     damage().set_loss(loss);
   }
-  const std::set<RemovedRange> removed = original.damage().removed().ranges;
-  for (const RemovedRange& range : removed) {
-    CO_TRY(co_await write_removal_marker(environment_.disk, files_.directory(), range));
-  }
+  CO_TRY(co_await copy_removal_markers(original, *this));
   CO_TRY(co_await flush());
   co_return co_await make_names_durable();
 }

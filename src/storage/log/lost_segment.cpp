@@ -117,6 +117,12 @@ runtime::Task<Result<>> update_segment_list(runtime::Disk& disk, const LogFiles&
   return write_segment_list(disk, files, closed_segments(files, files.clean_point()));
 }
 
+runtime::Task<Result<>> list_before_roll(runtime::Disk& disk, const LogFiles& files) {
+  log::SegmentList list = closed_segments(files, files.clean_point());
+  list.sizes.emplace(files.active().base_offset, files.active().size);
+  return write_segment_list(disk, files, std::move(list));
+}
+
 runtime::Task<Result<>> remove_segment_list(runtime::Disk& disk, const LogFiles& files) {
   std::string name = files.path(log::segment_list_name);
   const Result<> removed = co_await disk.remove(std::move(name));

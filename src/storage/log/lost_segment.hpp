@@ -33,6 +33,8 @@ runtime::Task<Result<>> write_segment_list(runtime::Disk& disk, const LogFiles& 
                                            log::SegmentList list);
 /// Lists the closed segments of an open log.
 runtime::Task<Result<>> update_segment_list(runtime::Disk& disk, const LogFiles& files);
+/// The same, with the active segment, which takes no more appends.
+runtime::Task<Result<>> list_before_roll(runtime::Disk& disk, const LogFiles& files);
 runtime::Task<Result<>> remove_segment_list(runtime::Disk& disk, const LogFiles& files);
 
 }  // namespace cairn::storage

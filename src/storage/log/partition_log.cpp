@@ -328,11 +328,7 @@ runtime::Task<Result<>> PartitionLog::roll_active(Offset base) {
                                       last_chance ? Durability::synced : Durability::written);
   if (made) made = co_await old->trim(files_.directory());
   if (made) made = co_await files_.write_snapshot(producers_);
-  if (made && files_.is_compacted()) {
-    log::SegmentList list = closed_segments(files_, clean_point());
-    list.sizes.emplace(old->base_offset, old->size);
-    made = co_await write_segment_list(environment_.disk, files_, std::move(list));
-  }
+  if (made && files_.is_compacted()) made = co_await list_before_roll(environment_.disk, files_);
   // The file comes last: one that is left empty when the disk is full would pass for a segment at
   // the next start, and hide what the old one goes on to take.
   if (made) {

@@ -44,6 +44,14 @@ runtime::Task<Result<>> write_removal_marker(runtime::Disk& disk, std::string di
   co_return co_await disk.sync_directory(std::move(directory));
 }
 
+runtime::Task<Result<>> copy_removal_markers(const PartitionLog& original, PartitionLog& copy) {
+  const std::set<RemovedRange> ranges = original.damage().removed().ranges;
+  for (const RemovedRange& range : ranges) {
+    CO_TRY(co_await write_removal_marker(copy.environment().disk, copy.files().directory(), range));
+  }
+  co_return Result<>();
+}
+
 runtime::Task<Result<>> forget_removal(PartitionLog& log, RemovedRange range) {
   std::string name = log.files().path(removal_marker_name(range));
   const Result<> removed = co_await log.environment().disk.remove(std::move(name));
