@@ -122,6 +122,8 @@ Task<> Workspace::refresh() {
 
 void Workspace::adopt(Facts surveyed) {
   auto facts = std::make_shared<Facts>(std::move(surveyed));
+  // A baseline from before a backward step of the clock would give no rates.
+  if (!baselines_.empty() && facts->taken < baselines_.back()->taken) baselines_.clear();
   if (baselines_.empty() || facts->taken - baselines_.back()->taken >= shortest_sample)
     baselines_.push_back(facts);
   if (baselines_.size() > 2) baselines_.pop_front();

@@ -111,7 +111,6 @@ struct Controller::Core {
   void maybe_write_no_op();
   bool looks_for_leaderless() const;
   void maybe_elect_leaderless();
-  runtime::Task<> remove_expired_tokens();
   bool may_snapshot() const;
   void maybe_snapshot();
   runtime::Task<> take_snapshot();

@@ -8,6 +8,7 @@
 #include <cairn/log/names.hpp>
 
 #include "core.hpp"
+#include "token_sweep.hpp"
 
 namespace cairn::controller {
 
@@ -77,7 +78,7 @@ runtime::Task<Result<>> Controller::Core::start() {
                                  work.set();
                                }));
   if (config.controller_role) tasks.spawn(balancing.run());
-  if (config.controller_role && config.tokens.enabled) tasks.spawn(remove_expired_tokens());
+  if (config.controller_role && config.tokens.enabled) tasks.spawn(sweep_tokens(*this));
   if (config.controller_role && !is_alone()) tasks.spawn(keep_registered());
   if (config.controller_role && config.quorum.auto_join && !is_alone()) tasks.spawn(seek_vote());
   if (log.recovery().is_recovering()) tasks.spawn(drive_recovery());

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
-#include <cairn/metadata/delegation_tokens.hpp>
 #include <cairn/metadata/partitions.hpp>
 
 #include "core.hpp"
@@ -83,15 +82,6 @@ void Controller::Core::maybe_elect_leaderless() {
   auto records = metadata::elect_leaderless(latest(), heartbeats, broker_context());
   if (!records.empty()) enqueue(std::move(records));
   disk_decisions.elect_leaderless();
-}
-
-/// Nobody logs in with an expired token: only the room that it takes is at stake.
-runtime::Task<> Controller::Core::remove_expired_tokens() {
-  while (co_await shard.clock().sleep_for(config.tokens.expiry_check_interval)) {
-    if (!active()) continue;
-    auto records = metadata::remove_expired_tokens(latest(), shard.clock().wall());
-    if (!records.empty()) enqueue(std::move(records));
-  }
 }
 
 bool Controller::Core::may_snapshot() const {

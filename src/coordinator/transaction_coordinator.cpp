@@ -246,7 +246,7 @@ TransactionCoordinator::Described TransactionCoordinator::describe(
 protocol::ListTransactionsResponse TransactionCoordinator::list(
     const protocol::ListTransactionsRequest& request) const {
   protocol::ListTransactionsResponse response;
-  const WallTime now = shard_.clock().wall();
+  const machine::Now now{shard_.clock().now(), shard_.clock().wall()};
   for (const auto& [index, led] : actors_.all()) {
     auto listed =
         led.actor->ask([&](const Machine& machine) { return machine.list(request, now); });

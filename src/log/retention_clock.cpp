@@ -29,8 +29,10 @@ void RetentionClock::compare(Instant now, WallTime wall, std::vector<WallTime> o
   if (others.empty()) return;
   others.push_back(wall);
   std::ranges::sort(others);
-  // Of two middle clocks the earlier one counts, so a majority has always reached the median.
-  comparison_ = Comparison{now, others[(others.size() - 1) / 2]};
+  // Either of two middle clocks may be the right one.
+  const WallTime earlier = others[(others.size() - 1) / 2];
+  comparison_ =
+      Comparison{now, Median{earlier, MUTANT("CLK8") ? earlier : others[others.size() / 2]}};
 }
 
 RetentionClock::Reading RetentionClock::read(Instant now, WallTime wall) {
@@ -43,18 +45,20 @@ RetentionClock::Reading RetentionClock::read(Instant now, WallTime wall) {
     const auto waited = std::chrono::floor<std::chrono::milliseconds>(now - compared_at);
     return {WallTime(), read_across_steps(now, wall).stamp, Doubt{unconfirmed, waited, ends_at}};
   }
-  const WallTime agreed = continued_time(*median, now - compared_at);
-  const std::chrono::milliseconds lead = wall - agreed;
+  const WallTime earlier = continued_time(median->earlier, now - compared_at);
+  const WallTime later = continued_time(median->later, now - compared_at);
+  const bool is_ahead = wall - earlier > tolerated_clock_error;
+  const bool is_behind = later - wall > tolerated_clock_error;
   // A step away from a time that no other broker ever had is a correction.
-  if (std::chrono::abs(lead) <= tolerated_clock_error && !std::exchange(is_confirmed_, true))
-    accept(now, wall);
+  if (!is_ahead && !is_behind && !std::exchange(is_confirmed_, true)) accept(now, wall);
   Reading reading = read_across_steps(now, wall);
-  if (lead > tolerated_clock_error && !MUTANT("CLK2")) {
-    reading.expiry = std::min(reading.expiry, agreed);
-    reading.doubt = Doubt{ahead, lead, ends_at};
-  } else if (lead < -tolerated_clock_error && !MUTANT("CLK3")) {
-    reading.stamp = std::max(reading.stamp, agreed);
-    reading.doubt = Doubt{behind, -lead, ends_at};
+  if (is_behind && !MUTANT("CLK3")) {
+    reading.stamp = std::max(reading.stamp, later);
+    reading.doubt = Doubt{behind, later - wall, ends_at};
+  }
+  if (is_ahead && !MUTANT("CLK2")) {
+    reading.expiry = std::min(reading.expiry, earlier);
+    reading.doubt = Doubt{ahead, wall - earlier, ends_at};
   }
   return reading;
 }

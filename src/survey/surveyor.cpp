@@ -211,6 +211,24 @@ Task<> survey_details(Inquiry& inquiry, const diagnosis::Question& question, std
   co_await runtime::do_all(inquiry.cluster.shard().context(), std::move(steps));
 }
 
+/// The rules compare the brokers' timestamps with Facts::taken, so that follows the median of all
+/// clocks if this machine's differs from it.
+void use_median_clock(Facts& facts) {
+  constexpr std::int64_t measuring_error_ms = 5'000;
+  std::vector<std::int64_t> leads(1, 0);
+  for (const auto& [id, broker] : facts.brokers) {
+    if (broker.report.node() != nullptr) leads.push_back(broker.clock_ahead_ms);
+  }
+  std::ranges::sort(leads);
+  const auto lead =
+      std::clamp<std::int64_t>(0, leads[(leads.size() - 1) / 2], leads[leads.size() / 2]);
+  if (std::abs(lead) <= measuring_error_ms) return;
+  facts.taken += std::chrono::milliseconds(lead);
+  for (auto& [id, broker] : facts.brokers) {
+    if (broker.report.node() != nullptr) broker.clock_ahead_ms -= lead;
+  }
+}
+
 }  // namespace
 
 client::ClientOptions with_short_timeouts(client::ClientOptions options) {
@@ -264,6 +282,7 @@ Task<Result<Facts>> Surveyor::survey(diagnosis::Question question) {
   co_await confirm_ends(inquiry);
   note_silent_brokers(inquiry);
   facts.taken = shard.clock().wall();
+  use_median_clock(facts);
   finish_groups(facts);
   finish_balance(inquiry);
   facts.events = merge_events(facts.brokers);

@@ -6,6 +6,7 @@
 #include <cairn/base/required.hpp>
 #include <cairn/client/undecided_offsets.hpp>
 #include <cairn/config/topic_config.hpp>
+#include <cairn/protocol/messages/list_transactions.hpp>
 #include <cairn/survey/transaction_search.hpp>
 #include <cairn/transaction/hanging.hpp>
 
@@ -30,6 +31,7 @@ namespace {
 
 /// Coordinators check for timeouts every ten seconds, and writing the markers takes time.
 constexpr std::chrono::milliseconds grace = std::chrono::seconds(30);
+constexpr std::chrono::milliseconds tolerated_skew = std::chrono::minutes(10);
 
 /// A partition whose producers cannot be described is omitted, and its error left in
 /// `completeness`.
@@ -90,11 +92,38 @@ std::optional<machine::Outcome> end_of(const OpenTransaction& open) {
   return transaction::end_of_hanging({open.producer.id, epoch}, statements);
 }
 
-Fate fate_of(const OpenTransaction& open, std::int64_t now_ms, bool is_judged) {
-  if (end_of(open)) return is_judged ? Fate::hanging : Fate::unknown;
-  const std::int64_t started = required(open.owner).started;
-  const std::int64_t timeout = (required(open.owner).timeout + grace).count();
-  return started != no_timestamp && now_ms - started > timeout ? Fate::overdue : Fate::awaited;
+/// An older version would ignore the filter.
+struct ListByDuration : protocol::ListTransactionsRequest {
+  static constexpr protocol::VersionRange versions{1, ListTransactionsRequest::versions.max};
+};
+
+/// Decides which of these transactions, all of one coordinator and timeout, are overdue. The
+/// coordinator measures their age, because their start times are not from this machine's clock.
+Task<> find_overdue(client::Cluster& cluster, std::vector<OpenTransaction*> tracked,
+                    Instant deadline) {
+  const TransactionDescription& first = required(tracked.front()->owner);
+  ListByDuration request;
+  request.state_filters = {"Ongoing", "PrepareCommit", "PrepareAbort"};
+  request.duration_filter = (first.timeout + grace).count();
+  const auto response =
+      co_await cluster.call(first.coordinator, client::Channel::control, request, deadline);
+  const ErrorCode error = response ? response->error_code : response.error().code;
+  const std::int64_t now_ms = to_timestamp(cluster.shard().clock().wall());
+  for (OpenTransaction* const open : tracked) {
+    const TransactionDescription& owner = required(open->owner);
+    bool is_overdue = false;
+    if (error == ErrorCode::none) {
+      is_overdue = std::ranges::any_of(response->transaction_states, [&](const auto& listed) {
+        return listed.transactional_id == owner.id;
+      });
+    } else if (error == ErrorCode::unsupported_version) {  // Kafka before 3.8
+      is_overdue = owner.started != no_timestamp &&
+                   owner.started < now_ms - (owner.timeout + grace + tolerated_skew).count();
+    } else {
+      continue;
+    }
+    open->fate = is_overdue ? Fate::overdue : Fate::awaited;
+  }
 }
 
 /// Queries the coordinators for the transactional IDs and states of these producers.
@@ -116,14 +145,19 @@ Task<Result<>> find_owners(Admin& admin, OpenTransactions& open) {
       open.is_judged = false;
     }
   }
-  const std::int64_t now_ms = to_timestamp(admin.cluster().shard().clock().wall());
+  std::map<std::pair<BrokerId, std::chrono::milliseconds>, std::vector<OpenTransaction*>> tracked;
   for (auto& each : open.all) {
     const auto owner =
         std::ranges::find(described, each.producer.id, &TransactionDescription::producer);
     if (owner != described.end() && owner->error == ErrorCode::none) each.owner = *owner;
-    each.fate = fate_of(each, now_ms, open.is_judged);
-    each.outcome = end_of(each).value_or(machine::Outcome::abort);
+    const std::optional<machine::Outcome> outcome = end_of(each);
+    each.outcome = outcome.value_or(machine::Outcome::abort);
+    each.fate = outcome && open.is_judged ? Fate::hanging : Fate::unknown;
+    if (!outcome) tracked[{owner->coordinator, owner->timeout}].push_back(&each);
   }
+  const Instant deadline = admin.cluster().api_deadline();
+  for (auto& [key, some] : tracked)
+    co_await find_overdue(admin.cluster(), std::move(some), deadline);
   co_return Result<>{};
 }
 

@@ -16,12 +16,11 @@ constexpr Duration rejection_backoff = std::chrono::milliseconds(500);
 constexpr Duration pause_of_sweep = std::chrono::seconds(10);
 constexpr Milliseconds without_end(std::numeric_limits<std::int32_t>::max());
 
-/// The deadline of an open transaction. Its start time comes from the log, so it is clamped.
-Instant time_limit(const Transaction& transaction, Now now) {
-  if (transaction.timeout >= without_end) return Instant::max();
-  const std::int64_t time = to_timestamp(now.wall);
-  const std::int64_t age = time - std::clamp<std::int64_t>(transaction.started, 0, time);
-  return now.instant + Milliseconds(std::max<std::int64_t>(transaction.timeout.count() - age, 0));
+/// The age of a loaded transaction. Another broker's clock may have given its start time.
+Milliseconds age_at_load(const Transaction& transaction, Now now) {
+  constexpr Milliseconds century = std::chrono::years(100);  // a Duration holds 290 years
+  const std::int64_t time = to_timestamp(MUTANT("CLK9") ? now.wall : now.expiry());
+  return Milliseconds(time - std::clamp(transaction.started, time - century.count(), time));
 }
 
 }  // namespace
@@ -48,6 +47,11 @@ Result<> TransactionMachine::apply(BytesView key, std::optional<BytesView> value
     if (loaded_ && now.is_decided()) decisions_.emplace_back(at.offset, stored->id);
   }
   if (!loaded_) return {};
+  if (const Transaction* known = find(stored->id); known && !known->is_over()) {
+    opened_.try_emplace(stored->id, now_.instant);
+  } else {
+    opened_.erase(stored->id);
+  }
   if (const auto live = live_.find(stored->id); live != live_.end()) {
     live->second.unmarked.reset();
     live->second.not_before = Instant();
@@ -82,6 +86,7 @@ TransactionMachine::Decision TransactionMachine::loaded(Now now) {
   loaded_ = true;
   for (const auto& [id, transaction] : durable_) {
     if (transaction.is_decided()) decisions_.emplace_back(transaction.logged_at, id);
+    if (!transaction.is_over()) opened_[id] = now.instant - age_at_load(transaction, now);
     if (transaction.state == State::ongoing) reschedule(id);
   }
   std::ranges::sort(decisions_);
@@ -129,11 +134,17 @@ TransactionMachine::Decision TransactionMachine::marked(
   return out;
 }
 
+Instant TransactionMachine::time_limit(const std::string& id, const Transaction& ongoing) const {
+  if (ongoing.timeout >= without_end) return Instant::max();
+  if (MUTANT("CLK10")) return now_.instant - age_at_load(ongoing, now_) + ongoing.timeout;
+  return opened_.at(id) + ongoing.timeout;
+}
+
 /// Schedules the ID's next deadline: when its transaction times out, has all its markers, or has
 /// ended while a request waits for that.
 void TransactionMachine::reschedule(const std::string& id) {
   const Transaction* known = find(id);
-  Instant at = known && known->state == State::ongoing ? time_limit(*known, now_) : Instant::max();
+  Instant at = known && known->state == State::ongoing ? time_limit(id, *known) : Instant::max();
   if (const auto live = live_.find(id); live != live_.end()) {
     const auto& [waiting, unmarked, not_before] = live->second;
     const bool is_decided = known && known->is_decided();
@@ -171,7 +182,7 @@ TransactionMachine::Decision TransactionMachine::expire(Now now) {
   if (may_write && known && known->is_decided()) {
     if (live && live->unmarked && live->unmarked->empty()) complete(out, context);
   } else if (may_write && known && known->state == State::ongoing &&
-             time_limit(*known, now) <= now.instant) {
+             time_limit(*id, *known) <= now.instant) {
     logging::info("aborting a transaction after its timeout transactional_id={} producer={}", *id,
                   known->producer.id);
     abort_for(out, context, known->producer.epoch);
@@ -248,7 +259,7 @@ protocol::DescribeTransactionsResponse::TransactionState TransactionMachine::des
 }
 
 std::vector<protocol::ListTransactionsResponse::TransactionState> TransactionMachine::list(
-    const protocol::ListTransactionsRequest& request, WallTime now) const {
+    const protocol::ListTransactionsRequest& request, Now now) const {
   std::vector<protocol::ListTransactionsResponse::TransactionState> listed;
   const auto passes = [](const auto& filter, const auto& value) {
     return filter.empty() || std::ranges::find(filter, value) != filter.end();
@@ -257,12 +268,17 @@ std::vector<protocol::ListTransactionsResponse::TransactionState> TransactionMac
   std::vector<std::int64_t> producers = request.producer_id_filters;
   std::ranges::sort(producers);
   for (const auto& [id, transaction] : durable_) {
-    const std::int64_t age = to_timestamp(now) - transaction.started;
     if (!passes(request.state_filters, to_string(transaction.state))) continue;
     if (!producers.empty() &&
         !std::ranges::binary_search(producers, transaction.producer.id.value()))
       continue;
-    if (request.duration_filter >= 0 && age <= request.duration_filter) continue;
+    if (request.duration_filter >= 0) {
+      const auto opened = opened_.find(id);
+      const std::int64_t age = opened == opened_.end()
+                                   ? to_timestamp(now.wall) - transaction.started
+                                   : (now.instant - opened->second) / Milliseconds(1);
+      if (age <= request.duration_filter) continue;
+    }
     auto& one = listed.emplace_back();
     one.transactional_id = id;
     one.producer_id = transaction.producer.id.value();

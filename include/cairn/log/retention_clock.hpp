@@ -5,11 +5,13 @@
 // - The time before a step, continued by the monotonic clock. A forward step counts after the wall
 //   clock has kept it for as long as the step itself, or for a day. A backward step counts after a
 //   day, and a step that undoes it counts at once.
-// - The median of this and other brokers' clocks. It is valid for a day. A broker that starts in a
-//   cluster expires nothing until it has one, or for a day.
+// - The median of this and other brokers' clocks; of an even number, both middle values. It is
+//   valid for a day. A broker that starts in a cluster expires nothing until it has one, or for a
+//   day.
 //
 // Data then expires by the earliest of these times, and is stamped with the latest.
-// Invariant: expiry <= wall clock <= stamp. Owner: storage::Environment.
+// Invariant: expiry <= wall clock <= stamp. Owners: storage::Environment, and the controller's
+// removal of expired tokens.
 #pragma once
 
 #include <optional>
@@ -45,9 +47,12 @@ class RetentionClock {
   Reading read(Instant now, WallTime wall);
 
  private:
+  struct Median {
+    WallTime earlier, later;  // equal for an odd number of clocks
+  };
   struct Comparison {
     Instant at;
-    std::optional<WallTime> median;  // null: it is awaited
+    std::optional<Median> median;  // null: it is awaited
   };
 
   Reading read_across_steps(Instant now, WallTime wall);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The transaction coordinator of one partition of `__transaction_state`, as a value: no clock, no
 // I/O. Durable state (the last record of each transactional id) changes only in apply(). Soft state
-// is the requests that wait for the end of a transaction, and the partitions that wait for markers.
+// is the requests that wait for the end of a transaction, the partitions that wait for markers, and
+// the start of each open transaction on the monotonic clock.
 // Owned by the coordinator module's actor.
 //
 // Responses are Kafka's (KIP-98, 360, 890), with two differences that lower latency. A request that
@@ -65,7 +66,7 @@ class TransactionMachine {
   protocol::DescribeTransactionsResponse::TransactionState describe(const std::string& id) const;
   /// The caller applies the request's ID pattern.
   std::vector<protocol::ListTransactionsResponse::TransactionState> list(
-      const protocol::ListTransactionsRequest& request, WallTime now) const;
+      const protocol::ListTransactionsRequest& request, Now now) const;
 
  private:
   struct Waiting {
@@ -104,11 +105,13 @@ class TransactionMachine {
   void complete(Decision& out, const Context& context) const;
   void give_up(Decision& out, Live& live, Now now) const;
   void sweep(Decision& out, Now now);
+  Instant time_limit(const std::string& id, const Transaction& ongoing) const;
   void reschedule(const std::string& id);
 
   Rules rules_;
   std::map<std::string, Transaction, std::less<>> durable_;
   std::map<std::string, Live, std::less<>> live_;
+  std::map<std::string, Instant, std::less<>> opened_;    // of each transaction that is not over
   std::deque<std::pair<Offset, std::string>> decisions_;  // not committed yet, in order of the log
   machine::Deadlines<std::string> deadlines_;             // by transactional id; "": the sweep
   std::optional<std::string> sweep_cursor_;

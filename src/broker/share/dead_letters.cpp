@@ -127,7 +127,7 @@ class DeadLetterBatch {
     std::vector<record::Header> headers;
     for (std::size_t i = 0; i < names.size(); ++i)
       headers.push_back({names[i], as_bytes(values[i])});
-    const std::int64_t timestamp = to_timestamp(broker_.shard.clock().wall());
+    const std::int64_t timestamp = broker_.partitions.directories().environment().stamp_time_ms();
     if (record::batch_header_size + record::record_size(0, 0, key, value, headers) > topic_limit_) {
       key = value = std::nullopt;
     }

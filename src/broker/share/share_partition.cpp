@@ -171,7 +171,9 @@ runtime::Task<Result<Offset>> SharePartition::initial_offset() {
   if (age == std::chrono::milliseconds::max()) co_return partition_->records().log_start();
   const Result<Offset> latest = partition_->latest_offset(committed);
   if (!age || !latest) co_return latest;
-  const std::int64_t since = to_timestamp(broker_.shard.clock().wall()) - age->count();
+  // The earliest possible time, so that a wrong clock skips no records.
+  const std::int64_t since =
+      broker_.partitions.directories().environment().retention_time_ms() - age->count();
   const partition::PartitionRecords records = partition_->records();
   const auto found = co_await records.offset_for_timestamp(
       std::max<std::int64_t>(since, 0), committed, broker_.now() + state_call_timeout);

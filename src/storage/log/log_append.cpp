@@ -15,8 +15,20 @@
 #include "segment.hpp"
 
 namespace cairn::storage {
-
 namespace {
+
+/// While the time is in doubt, a timestamp is valid if any of the possible times allows it.
+void set_time_of_append(record::ProduceRules& rules, Environment& environment) {
+  const log::RetentionClock::Reading time = environment.read_retention_clock();
+  const bool is_unconfirmed =
+      time.doubt && time.doubt->kind == log::RetentionClock::Doubt::Kind::unconfirmed;
+  const std::int64_t latest = to_timestamp(time.stamp);
+  const std::int64_t earliest = is_unconfirmed ? environment.now_ms() : to_timestamp(time.expiry);
+  const std::int64_t doubt = std::max<std::int64_t>(latest - earliest, 0);
+  rules.now_ms = latest;
+  rules.timestamp_before_max_ms =
+      std::min(rules.timestamp_before_max_ms, INT64_MAX - doubt) + doubt;
+}
 
 /// Up to here the system call costs more than the bytes of a batch.
 constexpr std::size_t largest_to_gather = std::size_t{4} << 10;
@@ -52,7 +64,7 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_leader(LeaderAppend appe
   } else if (append.admission.origin == record::Origin::client) {
     record::ProduceRules rules = options().rules;
     rules.produce_version = append.produce_version;
-    rules.now_ms = stamps_append_time(rules) ? environment_.stamp_time_ms() : environment_.now_ms();
+    set_time_of_append(rules, environment_);
     CO_TRY(const record::BatchView batch, record::validate_header(append.batches, rules));
     record::Produced produced{.batch = batch};
     if (batch.is_compressed()) {

@@ -12,6 +12,7 @@ from share_streams_wire import ACCEPT, NewerGroup
 from transaction_wire import Owner, coordinator_of
 from waiting import WAIT_SECONDS, wait_for_records, wait_until
 from wire import GZIP, Client, record_batch
+from wrong_clocks import A_DAY, A_MONTH, start_with_clock
 
 AN_HOUR_MS = 3_600_000
 WAIT_MS = WAIT_SECONDS * 1000
@@ -56,7 +57,11 @@ def test_the_command_accepts_releases_resets_and_deletes(node, cli):
     assert wrong.returncode == 2 and "--share" in wrong.stderr, wrong
 
 
-def test_by_duration_starts_at_the_first_recent_record(node, cli):
+@pytest.mark.cluster(start=False)
+@pytest.mark.parametrize("clock_step", [0, A_DAY])
+def test_by_duration_starts_at_the_first_recent_record(node, cli, clock_step):
+    set_clock = start_with_clock(node)
+    set_clock(clock_step)
     cli("topic", "create", "t", "--partitions", 1)
     for value, hours in (("old", 3), ("recent", 1), ("new", 0)):
         cli("produce", "t", "--timestamp", int((time.time() - hours * 3600) * 1000), stdin=value + "\n")
@@ -134,6 +139,17 @@ def test_rejected_and_exhausted_records_go_to_the_dead_letter_topic(node, cli):
     letters = cli("consume", "dlq.g", "--count", 2, "-f", "%s %h\\n").splitlines()
     assert letters[0].startswith("0 ") and "Offset rejected by client." in letters[0], letters
     assert letters[1].startswith("1 ") and "delivery.count=2" in letters[1] and "exceeded" in letters[1], letters
+
+
+@pytest.mark.cluster(start=False, errors_deadletterqueue_auto_create_topics_enable="true")
+def test_a_backward_step_of_the_clock_does_not_age_dead_letters(node, cli):
+    set_clock, began = start_with_clock(node), time.time()
+    create_jobs(cli, 1)
+    set_group_config(node, "g", errors_deadletterqueue_topic_name="dlq.g")
+    set_clock(-A_MONTH)
+    cli("consume", "t", "--share", "g", "--count", 1, "--ack", "reject")
+    wait_until(lambda: "dlq.g" in cli("topic", "list"), "the dead-letter topic")
+    assert int(cli("consume", "dlq.g", "--count", 1, "-f", "%T")) / 1000 > began - 60
 
 
 def reject_into_dead_letters(node, cli, batch, count, *topic_settings):

@@ -10,6 +10,7 @@ from plain_users import Users
 from protection import add_authorizer, add_tokens, cairn_as
 from waiting import wait_until
 from wire import CREATE_DELEGATION_TOKEN, ENVELOPE, Client, Cursor, compact, string
+from wrong_clocks import A_DAY, spawn_with_clock
 
 HOUR = 3600
 NOT_ALLOWED = 64
@@ -77,6 +78,27 @@ def test_a_token_is_known_to_all_nodes(cluster, folder):
         users.run("alice", "token", "expire", token)
     for node in cluster.nodes:
         node.stop()
+
+
+@pytest.mark.cluster(size=3)
+def test_a_controller_removes_no_token_by_a_clock_that_the_others_contradict(cluster, folder):
+    addresses = [add_authorizer(node, **PASSWORDS) for node in cluster.nodes]
+    for node in cluster.nodes:
+        add_tokens(node, **{"delegation.token.expiry.check.interval.ms": 200})
+    clocks = {node: spawn_with_clock(node) for node in cluster.nodes}
+    for node in cluster.nodes:
+        node.await_ready()
+    active = cluster.active()
+    others = [set_clock for node, set_clock in clocks.items() if node is not active]
+    for set_clock in others:
+        set_clock(-2 * A_DAY)
+    users = Users(folder, addresses[cluster.nodes.index(active)], **PASSWORDS)
+    users.create_token("alice", "short", "--hours", 1 / HOUR)
+    time.sleep(2)  # the token expires by the active controller's clock
+    assert len(json.loads(users.run("admin", "token", "list", "--json"))) == 1
+    for set_clock in others:
+        set_clock(0)
+    wait_until(lambda: users.run("admin", "token", "list", "--json") == "[]\n", "the sweep of expired tokens")
 
 
 def test_an_envelope_states_whether_its_client_used_a_token(node):

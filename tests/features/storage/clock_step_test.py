@@ -1,45 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 """Retention on a node whose wall clock is wrong, and what the diagnosis says about it."""
 import json
-import os
-import struct
 import time
 
 import pytest
 
-from cairn_process import BUILD
 from clusters import temporary_cluster
 from command_line import Cli
 from findings import ALONE, LONG_TIMEOUT, Operator, repeating
 from resizing import new_node
 from small_disks import cluster_on_small_disks
 from waiting import WAIT_SECONDS, wait_until
+from wrong_clocks import A_DAY, A_MONTH, spawn_with_clock, start_with_clock
 
 QUICK_RETENTION = {"log.retention.check.interval.ms": 200, "log.initial.task.delay.ms": 200, "log.segment.delete.delay.ms": 100}
-A_DAY = 86_400
-A_MONTH = 30 * A_DAY
 
 pytestmark = pytest.mark.cluster(start=False, **ALONE, **QUICK_RETENTION)
-
-
-def spawn_with_clock(node, seconds_ahead=0):
-    """Returns a function that sets the node's clock to so many seconds ahead of the true time."""
-    node.directory.mkdir(parents=True, exist_ok=True)
-    skew = node.directory / "skew"
-    skew.write_bytes(struct.pack("=q", seconds_ahead))
-    node.spawn(environment={"LD_PRELOAD": str(BUILD / "tests/libcairn_clock_shim.so"), "CAIRN_CLOCK_SKEW": str(skew),
-                            "ASAN_OPTIONS": "verify_asan_link_order=0:" + os.environ.get("ASAN_OPTIONS", "")})
-
-    def set_clock(seconds):
-        with open(skew, "r+b") as file:
-            file.write(struct.pack("=q", seconds))
-    return set_clock
-
-
-def start_with_clock(node, seconds_ahead=0):
-    set_clock = spawn_with_clock(node, seconds_ahead)
-    node.await_ready()
-    return set_clock
 
 
 def first_segment(node, topic):
@@ -127,6 +103,27 @@ def test_a_broker_that_starts_without_the_others_waits_for_their_clocks(cluster,
     assert operator("consume", "t", "--exit") == "record\n"
 
 
+@pytest.mark.cluster(size=3, cairn_data_shards=1)
+def test_a_clock_that_is_behind_the_only_other_one_does_not_age_new_records(cluster, cli):
+    cluster.start()
+    wrong, _, absent = cluster.nodes
+    absent.stop()
+    wrong.stop()
+    start_with_clock(wrong, -A_MONTH)
+    wait_until(lambda: "behind the clocks of other brokers" in wrong.log.read_text(), "the comparison of the clocks")
+    cli("topic", "create", "t", "--partitions", 2, "--replication-factor", 1, "-c", "message.timestamp.type=LogAppendTime")
+    for partition in range(2):
+        cli("produce", "t", "--partition", partition, stdin="record\n")
+    assert (wrong.directory / "data/t-0").exists() or (wrong.directory / "data/t-1").exists()
+    wrong.stop()
+    wrong.start()
+    cli("topic", "create", "fleeting", "--partitions", 2, "--replication-factor", 1, "-c", "retention.ms=1")
+    for partition in range(2):
+        cli("produce", "fleeting", "--partition", partition, stdin="record\n")
+    wait_until(lambda: "retention deleted segments: partition=fleeting" in wrong.log.read_text(), "a check of retention")
+    assert cli("consume", "t", "--exit") == "record\n" * 2
+
+
 @pytest.mark.parametrize("size", [1, 3])
 def test_a_cluster_that_was_down_for_a_month_applies_its_retention(size):
     with temporary_cluster(size, **QUICK_RETENTION) as cluster:
@@ -140,6 +137,18 @@ def test_a_cluster_that_was_down_for_a_month_applies_its_retention(size):
         for node in cluster.nodes:
             node.await_ready()
         wait_until(lambda: not any(first_segment(node, "t").exists() for node in cluster.nodes), "the expiry of the record")
+
+
+@pytest.mark.cluster(size=3)
+def test_a_diagnosis_follows_the_brokers_if_its_own_clock_differs(cluster, cli):
+    for node in cluster.nodes:
+        spawn_with_clock(node, -A_MONTH)
+    for node in cluster.nodes:
+        node.await_ready()
+    cli("topic", "create", "t", "-c", "message.timestamp.type=LogAppendTime")
+    cli("produce", "t", stdin="record\n")
+    operator = Operator(cluster.bootstrap, *LONG_TIMEOUT)
+    wait_until(lambda: "the oldest segment of t-0 in " in "\n".join(operator.diagnose("topic t")["notes"]), "a deletion in the future")
 
 
 @pytest.mark.cluster(cairn_data_shards=1, log_cleaner_backoff_ms=100)

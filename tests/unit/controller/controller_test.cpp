@@ -6,6 +6,7 @@
 
 #include <cairn/controller/controller.hpp>
 #include <cairn/log/names.hpp>
+#include <cairn/metadata/delegation_tokens.hpp>
 #include <cairn/metadata/features.hpp>
 
 #include "golden.hpp"
@@ -18,6 +19,19 @@ namespace {
 
 using runtime::Task;
 using testing::Stage;
+
+TEST(Controller, removes_no_token_because_its_clock_has_stepped_CLK11) {
+  using std::chrono::hours;
+  Stage stage(1, {{"delegation.token.secret.key", "secret"}});
+  stage.serve();
+  stage.run(stage.controller().change_token(protocol::CreateDelegationTokenRequest(), "User:a"));
+  stage.clock().set_wall_skew(hours(48));
+  stage.world().run_for(hours(3));
+  stage.clock().set_wall_skew(hours(0));
+  EXPECT_EQ(stage.image().tokens.size(), 1U);
+  stage.world().run_for(hours(23));
+  EXPECT_TRUE(stage.image().tokens.empty());
+}
 
 TEST(Controller, begins_no_new_cluster_beside_partitions_of_another) {
   Stage stage;

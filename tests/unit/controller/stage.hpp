@@ -90,6 +90,7 @@ class Stage {
   }
 
   world::World& world() { return world_; }
+  world::SimClock& clock() { return process_->clock(1); }
   runtime::Disk& disk() { return process_->disk(1); }
   Controller& controller() { return *controller_; }
   const metadata::Image& image() const { return *controller_->image(); }

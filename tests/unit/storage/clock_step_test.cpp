@@ -166,10 +166,11 @@ TEST_F(ClockStep, of_all_brokers_is_still_ignored_X7) {
   EXPECT_EQ(deleted_after(1h), 0U);
 }
 
-TEST_F(ClockStep, of_one_other_broker_changes_nothing) {
+TEST_F(ClockStep, of_one_other_broker_does_not_change_the_expiry) {
   start(1h);
-  compare_with({month});
+  compare_with({month, 0s});
   EXPECT_EQ(lead_of_stamps(), 0s);
+  compare_with({month});
   EXPECT_EQ(deleted_after(59min), 0U);
   compare_with({-month, 0s});
   EXPECT_EQ(deleted_after(2min), 1U);
@@ -207,6 +208,31 @@ TEST_F(ClockStep, back_before_the_start_does_not_age_new_records_CLK3) {
   compare_with({0s, 0s});
   EXPECT_EQ(deleted_after(167h), 0U);
   EXPECT_EQ(deleted_after(2h), 1U);
+}
+
+TEST_F(ClockStep, back_that_the_only_other_broker_contradicts_does_not_age_new_records_CLK8) {
+  stage.options.rules.timestamp_type = record::TimestampType::log_append_time;
+  restart_at(-month);
+  compare_with({month});
+  start(168h);
+  step_to(0s);
+  compare_with({0s});
+  EXPECT_FALSE(stage.environment().read_retention_clock().doubt) << "the step is a correction";
+  EXPECT_EQ(deleted_after(167h), 0U);
+  EXPECT_EQ(deleted_after(2h), 1U);
+}
+
+TEST_F(ClockStep, that_other_brokers_contradict_rejects_no_correct_timestamp) {
+  stage.options.rules.timestamp_before_max_ms = 3'600'000;
+  ASSERT_TRUE(stage.open());
+  const std::int64_t now = stage.environment().now_ms();
+  for (const auto skew : {month, -month}) {
+    restart_at(skew);
+    compare_with({-skew, -skew});
+    EXPECT_TRUE(stage.append(make_batch({.timestamp = now})));
+    EXPECT_FALSE(stage.append(make_batch({.timestamp = now + 2 * month.count()})));
+    EXPECT_FALSE(stage.append(make_batch({.timestamp = now - 2 * month.count()})));
+  }
 }
 
 TEST_F(ClockStep, back_does_not_age_new_records_CLK4) {

@@ -460,14 +460,14 @@ TEST(TransactionMachine, lists_and_describes) {
   EXPECT_EQ(described.topics[0].partitions, (std::vector{0, 1}));
   EXPECT_EQ(world.machine.describe("other").error_code, transactional_id_not_found);
   protocol::ListTransactionsRequest request;
-  EXPECT_EQ(world.machine.list(request, world.now.wall).size(), 1);
+  EXPECT_EQ(world.machine.list(request, world.now).size(), 1);
   request.state_filters = {"Empty"};
-  EXPECT_TRUE(world.machine.list(request, world.now.wall).empty());
+  EXPECT_TRUE(world.machine.list(request, world.now).empty());
   request.state_filters = {"Ongoing"};
   request.duration_filter = 5'000;
-  EXPECT_TRUE(world.machine.list(request, world.now.wall).empty());
+  EXPECT_TRUE(world.machine.list(request, world.now).empty());
   world.advance(6s);
-  EXPECT_EQ(world.machine.list(request, world.now.wall).size(), 1);
+  EXPECT_EQ(world.machine.list(request, world.now).size(), 1);
 }
 
 }  // namespace
