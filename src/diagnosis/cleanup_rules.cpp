@@ -3,6 +3,8 @@
 // findings about records that stay much longer than its settings suggest.
 #include <algorithm>
 
+#include <cairn/base/mutant.hpp>
+
 #include "examination.hpp"
 
 namespace cairn::diagnosis {
@@ -17,6 +19,43 @@ std::string time_text(std::int64_t ms) {
 }
 
 std::string size_text(std::int64_t bytes) { return human_bytes(static_cast<double>(bytes)); }
+
+std::string end_of_skipping(BrokerId broker, const status::SkippedLog& log) {
+  if (log.awaits == "space") {
+    return fmt::format(
+        "free space in {}, enlarge the disk, or move replicas off broker {} with `cairn cluster "
+        "reassign`; the cleaner tries again in {}",
+        log.directory, broker, time_text(log.retry_ms));
+  }
+  if (log.awaits == "repair") return "compaction continues once the replica is repaired";
+  return fmt::format("the cleaner tries again after a restart of broker {}", broker);
+}
+
+/// `logs` are those of one directory that await the same.
+void add_skipped_logs(Examination& exam, BrokerId broker,
+                      const std::vector<const status::SkippedLog*>& logs) {
+  std::vector<TopicPartition> partitions;
+  partitions.reserve(logs.size());
+  for (const status::SkippedLog* log : logs) partitions.push_back(log->partition);
+  put_user_topics_first(partitions);
+  const status::SkippedLog& first =
+      **std::ranges::find(logs, partitions.front(), &status::SkippedLog::partition);
+  const bool lacks_space = first.awaits == "space";
+  Finding finding{
+      .code = Code::retention_cleaner,
+      .subject = partition_subject(first.partition),
+      .summary = fmt::format("the compaction of {} on broker {} {}", partition_names(partitions),
+                             broker, lacks_space ? "waits for disk space" : "has failed"),
+      .cause =
+          fmt::format("{}: {}; {}", first.partition, first.error, end_of_skipping(broker, first)),
+      .next_command = "cairn cluster health --wait 300",
+      .related = {broker_subject(broker)}};
+  if (lacks_space) finding.next_command = command_on("cairn topic describe", first.partition.topic);
+  if (first.awaits == "restart")
+    finding.next_command = fmt::format("cairn cluster can-stop {}", broker);
+  if (!exam.question.subject.topic().empty()) finding.related.push_back(exam.question.subject);
+  exam.add(std::move(finding));
+}
 
 class CleanupRules {
  public:
@@ -205,6 +244,21 @@ class CleanupRules {
                        time_text(log.min_compaction_lag_ms), share);
   }
 
+  void note_skipped_logs() {
+    for (const auto& [id, broker] : exam_.facts.brokers) {
+      std::set<TopicPartition> skipped;
+      for (const status::SkippedLog& log : broker.report.skipped_logs) {
+        if (exam_.covers(log.partition)) skipped.insert(log.partition);
+      }
+      if (skipped.empty()) continue;
+      const std::vector<TopicPartition> partitions(skipped.begin(), skipped.end());
+      note(fmt::format("compaction skips {} on broker {}", partition_names(partitions), id));
+      for (const Cleanup& led : broker.report.cleanups) {
+        if (skipped.contains(led.partition)) skipped_by_leader_.insert(led.partition);
+      }
+    }
+  }
+
   void explain_compaction(const Cleanup& any) {
     const Cleanup& last = highest([](const Cleanup& log) { return log.last.compacted_at; });
     note(last.last.compacted_at == no_timestamp
@@ -217,6 +271,10 @@ class CleanupRules {
       return add(Code::retention_cleaner, any, "is never compacted",
                  "the topic is compacted, but log.cleaner.enable is false");
     }
+    note_skipped_logs();
+    std::erase_if(
+        logs_, [this](const Cleanup* log) { return skipped_by_leader_.contains(log->partition); });
+    if (logs_.empty()) return;
     const Cleanup& dirtiest =
         highest([](const Cleanup& log) { return std::pair(dirty_ratio(log), log.active_size); });
     note("compaction next runs " + next_compaction(dirtiest));
@@ -233,9 +291,21 @@ class CleanupRules {
   std::int64_t now_;
   std::vector<const Cleanup*> logs_;
   std::map<BrokerId, status::IgnoredStep> stepped_;  // of the leaders of those logs
+  std::set<TopicPartition> skipped_by_leader_;
 };
 
 }  // namespace
+
+void examine_skipped_logs(Examination& exam) {
+  if (MUTANT("STOP9")) return;
+  for (const auto& [id, broker] : exam.facts.brokers) {
+    std::map<std::pair<std::string, std::string>, std::vector<const status::SkippedLog*>> alike;
+    for (const status::SkippedLog& log : broker.report.skipped_logs) {
+      if (exam.covers(log.partition)) alike[{log.directory, log.awaits}].push_back(&log);
+    }
+    for (const auto& [key, logs] : alike) add_skipped_logs(exam, id, logs);
+  }
+}
 
 void examine_cleanup(Examination& exam) {
   if (exam.facts.topic(exam.question.subject.topic()) != nullptr) CleanupRules(exam).run();

@@ -114,7 +114,8 @@ void examine_retention(Examination& exam, BrokerId id, const TopicPartition& par
   } else if (policy.contains("compact") && text(broker.settings, "log.cleaner.enable") == "false") {
     finding.code = Code::retention_cleaner;
     finding.cause = "the topic is compacted, but log.cleaner.enable is false";
-  } else if (policy.contains("compact") && uncleanable > 0) {
+  } else if (policy.contains("compact") && uncleanable > 0 && broker.report.skipped_logs.empty()) {
+    // Earlier releases report only the number.
     finding.code = Code::retention_cleaner;
     finding.cause = fmt::format(
         "the topic is compacted, and the log cleaner skips {} after errors; the broker's log names "
@@ -184,6 +185,7 @@ std::string inode_shortage_cause() {
 }
 
 void examine_disks(Examination& exam) {
+  examine_skipped_logs(exam);
   for (const auto& [id, broker] : exam.facts.brokers) {
     for (const DirectoryFacts& directory : broker.directories)
       examine_directory(exam, id, directory);

@@ -61,6 +61,8 @@ void examine_partitions(Examination& exam);
 void examine_traffic(Examination& exam);
 void examine_disks(Examination& exam);
 void examine_cleanup(Examination& exam);
+void examine_skipped_logs(Examination& exam);
+void examine_failing_followers(Examination& exam);
 void examine_clock_steps(Examination& exam);
 void examine_invalid_settings(Examination& exam);
 void examine_disk_health(Examination& exam);
@@ -81,6 +83,16 @@ void note_topic_changes(Examination& exam);
 void note_kept_tombstones(Examination& exam);
 void note_client_activity(Examination& exam);
 void note_shared_group(Examination& exam);
+
+/// A member of ISRs that cannot fetch from their leader.
+struct FailingFollower {
+  BrokerId id = no_broker;
+  status::FailingFetch fetch = {};
+  std::vector<TopicPartition> partitions = {};
+};
+/// Omits leaders that are unreachable, which is a problem of its own.
+std::vector<FailingFollower> failing_followers(const ClusterStatus& status,
+                                               const StorageStatus& storage);
 
 /// Whether the directory is stalled only until it has responded normally for long enough.
 bool responds_again(const status::Directory& directory);

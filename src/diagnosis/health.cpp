@@ -155,6 +155,18 @@ void judge_retention(const StorageStatus& storage, std::vector<Problem>& problem
   }
 }
 
+void judge_followers(const ClusterStatus& status, std::vector<Problem>& problems) {
+  for (FailingFollower& follower : failing_followers(status, status.storage)) {
+    problems.push_back(
+        on_node(Kind::fetch_failing, fmt::format("broker {}", follower.id),
+                fmt::format("is in the ISR of {}, but cannot fetch from broker {}: {}",
+                            partition_names(follower.partitions), follower.fetch.leader,
+                            follower.fetch.error),
+                follower.id));
+    problems.back().replicas = std::move(follower.partitions);
+  }
+}
+
 void judge_unexamined(const ClusterStatus& status, std::vector<Problem>& problems) {
   if (MUTANT("W4")) return;
   for (const auto& [id, what] : status.unexamined) {
@@ -335,6 +347,7 @@ std::vector<Problem> judge(const ClusterStatus& status) {
   judge_storage(status.storage, problems);
   judge_stores(status.storage, problems);
   judge_retention(status.storage, problems);
+  judge_followers(status, problems);
   judge_unexamined(status, problems);
   judge_racks(status, problems);
   for (const auto& broker : status.cluster.fenced) {

@@ -340,6 +340,9 @@ class PartitionRules {
 
 }  // namespace
 
-void examine_partitions(Examination& exam) { PartitionRules(exam).run(); }
+void examine_partitions(Examination& exam) {
+  PartitionRules(exam).run();
+  examine_failing_followers(exam);
+}
 
 }  // namespace cairn::diagnosis

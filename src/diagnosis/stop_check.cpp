@@ -42,6 +42,32 @@ bool can_take_writes(const StopFacts& facts, BrokerId id, const TopicPartition& 
          MUTANT("STOP2");
 }
 
+/// The remaining replicas that could not fetch after the stop, under the worst choice of a leader.
+/// A follower stays in the ISR of an idle partition however long its fetches fail.
+std::vector<BrokerId> unable_to_fetch(const StorageStatus& storage, const TopicPartition& id,
+                                      BrokerId leader, const std::vector<BrokerId>& remaining) {
+  const auto failing_from = [&](BrokerId source) {
+    std::set<BrokerId> failing;
+    for (const BrokerId one : remaining) {
+      if (storage.fetch_failure(one, source, id) != nullptr) failing.insert(one);
+    }
+    return failing;
+  };
+  std::set<BrokerId> suspects = failing_from(leader);
+  if (std::ranges::count(remaining, leader) > 0) return {suspects.begin(), suspects.end()};
+  // A follower that fails where another succeeds may not reach the next leader either. If all fail,
+  // writes fail already, and a restart of the leader may be the remedy.
+  if (suspects.size() == remaining.size()) suspects.clear();
+  std::set<BrokerId> worst;
+  for (const BrokerId successor : remaining) {
+    std::set<BrokerId> failing = failing_from(successor);
+    failing.insert(suspects.begin(), suspects.end());
+    failing.erase(successor);
+    if (failing.size() > worst.size()) worst = std::move(failing);
+  }
+  return {worst.begin(), worst.end()};
+}
+
 /// The last known metadata may be old, so the broker's address must confirm that it is down.
 bool was_down_before(const StopFacts& facts, BrokerId id) {
   const ClusterStatus& status = facts.status;
@@ -91,6 +117,9 @@ std::optional<StopRisk> partition_risk(const StopFacts& facts, const std::string
                 .remaining = still_running(partition.isr, stopping),
                 .required = verdict.required};
   std::erase_if(risk.remaining, [&](BrokerId one) { return !can_take_writes(facts, one, id); });
+  if (!MUTANT("STOP7"))
+    risk.not_fetching = unable_to_fetch(status.storage, id, partition.leader, risk.remaining);
+  for (const BrokerId one : risk.not_fetching) std::erase(risk.remaining, one);
   if (risk.remaining.size() >= risk.required) return std::nullopt;
   if (!risk.remaining.empty()) risk.kind = StopRisk::Kind::under_min_isr;
   const std::size_t others = still_running(verdict.settled, stopping).size();
@@ -211,9 +240,13 @@ std::string describe(const StopRisk& risk) {
     case StopRisk::Kind::under_min_isr:
       break;
   }
+  const std::string failing =
+      risk.not_fetching.empty()
+          ? ""
+          : fmt::format("; the replica fetches of {} fail", name_all("node", risk.not_fetching));
   return fmt::format(
-      "{} would reject acks=all writes: it needs {} replicas in sync, and keeps {}{}",
-      risk.partition, risk.required, left, always);
+      "{} would reject acks=all writes: it needs {} replicas in sync, and keeps {}{}{}",
+      risk.partition, risk.required, left, always, failing);
 }
 
 }  // namespace cairn::diagnosis

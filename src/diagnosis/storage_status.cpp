@@ -24,6 +24,16 @@ StoreStatus store_status_of(const status::Report& report) {
   return found;
 }
 
+void add_failing_fetches(BrokerId follower, const status::Report& report, StorageStatus& storage) {
+  constexpr std::int64_t shortest_ms = 2'000;  // a few fetches fail whenever a leader changes
+  for (const status::FailingFetch& one : report.failing_fetches) {
+    if (one.failing_ms < shortest_ms) continue;
+    const TopicPartition partition = one.partition.topic.empty() ? TopicPartition() : one.partition;
+    status::FailingFetch& longest = storage.failing_fetches[{follower, one.leader, partition}];
+    if (one.failing_ms > longest.failing_ms) longest = one;
+  }
+}
+
 }  // namespace
 
 const status::Directory* StorageStatus::find(BrokerId broker, log::DiskState state) const {
@@ -51,6 +61,14 @@ const status::DamagedReplica* StorageStatus::damage(BrokerId broker,
   return found == replicas->second.end() ? nullptr : &found->second;
 }
 
+const status::FailingFetch* StorageStatus::fetch_failure(BrokerId follower, BrokerId leader,
+                                                         const TopicPartition& partition) const {
+  if (failing_fetches.empty()) return nullptr;
+  auto found = failing_fetches.find({follower, leader, TopicPartition()});
+  if (found == failing_fetches.end()) found = failing_fetches.find({follower, leader, partition});
+  return found == failing_fetches.end() ? nullptr : &found->second;
+}
+
 StorageStatus merge_storage(const client::ClusterDescription& cluster,
                             const std::map<BrokerId, const status::Report*>& reports) {
   StorageStatus storage;
@@ -59,6 +77,7 @@ StorageStatus merge_storage(const client::ClusterDescription& cluster,
     std::ranges::copy(report->directories, std::back_inserter(storage.directories));
     for (const status::DamagedReplica& replica : report->damaged_replicas)
       storage.damaged[id][replica.partition] = replica;
+    add_failing_fetches(id, *report, storage);
     if (!report->remote_stores.empty()) storage.stores[id] = store_status_of(*report);
     if (const auto& steps = report->ignored_steps; !steps.empty())
       storage.ignored_steps[id] = std::ranges::max(steps, {}, &status::IgnoredStep::left_ms);

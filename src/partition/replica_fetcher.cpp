@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include <cairn/base/event_codes.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/replication/removal_bound.hpp>
@@ -50,6 +49,9 @@ void ReplicaFetcher::remove(const ReplicaKey& key) {
   unasked_.erase(key);
   caught_up_.erase(key);
   session_.remove(key);
+  if (!partitions_.empty()) return;
+  failure_.reset();
+  response_due_.reset();
 }
 
 void ReplicaFetcher::note_durable(const std::shared_ptr<Followed>& one) {
@@ -74,6 +76,8 @@ std::vector<std::shared_ptr<Followed>> ReplicaFetcher::take_caught_up(
 
 void ReplicaFetcher::reconnect() {
   other_process_ = true;
+  failure_.reset();
+  response_due_.reset();
   retry_at_ = {};
   disconnect();
   changed_.set();
@@ -100,6 +104,7 @@ Task<> ReplicaFetcher::run() {
     }
     co_await flush_before_asking();
     note_wishes();
+    if (session_.empty()) failure_.reset();  // no request would show that the failure has ended
     const bool may_ask = group_.shard_.clock().now() >= retry_at_;
     if (!session_.empty() && may_ask) {
       co_await fetch_once();
@@ -237,19 +242,26 @@ Task<bool> ReplicaFetcher::connect() {
 }
 
 Task<> ReplicaFetcher::fetch_once() {
-  if (!co_await connect()) co_return back_off();
+  if (!co_await connect()) {
+    request_failed("the leader has no address for inter.broker.listener.name");
+    co_return back_off();
+  }
   const FetcherSession::Request asked = session_.next();
-  const Instant deadline =
-      group_.shard_.clock().now() + patience() + group_.config_.replica.socket_timeout;
+  const Instant due = group_.shard_.clock().now() + patience();
+  const Instant deadline = due + group_.config_.replica.socket_timeout;
+  response_due_ = due;
   protocol::FetchRequest request = make_request(asked);
   group_.requests_.add();
   auto answer = co_await peer_->ask(std::move(request),
                                     fetch_version(group_.image_->metadata_version()), deadline);
+  failure_ = failure();  // an overdue request that fails has been failing since it was due
+  response_due_.reset();
   if (answer) {
     group_.on_reach(leader_, true);
   } else {
     if (answer.error().code == ErrorCode::network_exception) group_.on_reach(leader_, false);
     record_failure({}, answer.error().message());
+    request_failed(answer.error().message());
     session_.on_failure();
     co_return back_off();
   }
@@ -267,9 +279,11 @@ Task<> ReplicaFetcher::fetch_once() {
                                            error == ErrorCode::fetch_session_topic_id_error);
     if (at_once) co_return;
     record_failure({}, to_string(error));
+    request_failed(to_string(error));
     back_off();
     co_return;
   }
+  failure_.reset();
   wait_ = Duration::zero();
   co_await take(answer->response);
 }
@@ -317,6 +331,7 @@ Task<> ReplicaFetcher::take_one(std::shared_ptr<Followed> one, FetchWish asked,
       .has_records = data.records && !data.records->empty()};
   const FollowerStep step = one->state.on_answer(asked, answered, one->partition->follower_log(),
                                                  group_.shard_.clock().now());
+  if (!std::holds_alternative<Wait>(step)) one->rejection.reset();
   if (std::holds_alternative<Take>(step)) {
     co_await take_records(one, asked, data);
   } else if (const Cut* cut_to = std::get_if<Cut>(&step)) {
@@ -329,6 +344,7 @@ Task<> ReplicaFetcher::take_one(std::shared_ptr<Followed> one, FetchWish asked,
     logging::debug("the leader rejected a replica fetch partition={} error={}",
                    one->partition->id(), to_string(answered.error));
     record_failure(one->partition->id().topic, to_string(answered.error));
+    extend_failure(one->rejection, group_.shard_.clock().now(), to_string(answered.error));
     group_.move_to_joining(one);
   }
   const bool unsaved = std::ranges::find(log_starts_moved_, one) != log_starts_moved_.end();
@@ -440,36 +456,6 @@ Task<> ReplicaFetcher::restart_behind_remote(std::shared_ptr<Followed> one) {
 LeaderOffsets ReplicaFetcher::offsets_of(const Followed& one) const {
   return {*peer_, group_.config_.node_id, one.partition->id(), one.state.leader_epoch(),
           list_offsets_version(group_.image_->metadata_version())};
-}
-
-// ---- failures ----
-
-void ReplicaFetcher::failed(const std::shared_ptr<Followed>& one, const Error& error) {
-  if (one->dropped) return;
-  // A full directory is reported once, not for each attempt of each partition.
-  logging::log(runtime::is_no_space(error) ? logging::Level::debug : logging::Level::info,
-               "replication failed, will retry partition={} error={} reason=\"{}\"",
-               one->partition->id(), to_string(error.code), error.message());
-  record_failure(one->partition->id().topic, error.message());
-  one->state.on_failure(group_.shard_.clock().now());
-  if (!one->partition->log().healthy()) return group_.fail(one);
-  group_.move_to_joining(one);
-}
-
-/// Without a topic, the whole request failed.
-void ReplicaFetcher::record_failure(std::string topic, std::string reason) {
-  group_.shard_.record({.kind = EventKind::replication,
-                        .code = event_code::fetch_failed,
-                        .topic = std::move(topic),
-                        .broker = leader_,
-                        .detail = std::move(reason)});
-}
-
-/// The leader's broker is asked nothing for a while, longer each time.
-void ReplicaFetcher::back_off() {
-  const replication::Backoff limits{.limit = group_.config_.replica.fetch_backoff};
-  wait_ = std::clamp(wait_ * 2, std::min(limits.first, limits.limit), limits.limit);
-  retry_at_ = group_.shard_.clock().now() + wait_;
 }
 
 }  // namespace cairn::partition

@@ -16,6 +16,7 @@
 #include <cairn/transport/peer.hpp>
 
 #include "flush_reports.hpp"
+#include "followed.hpp"
 #include "leader_offsets.hpp"
 #include "replica_requests.hpp"
 
@@ -41,6 +42,8 @@ class ReplicaFetcher {
 
   BrokerId leader() const { return leader_; }
   std::int64_t bank() const { return bank_; }
+  /// Nothing if it has no partitions, or if its latest request succeeded and none is overdue.
+  std::optional<FetchFailure> failure() const;
   /// Those of the fetcher that have had all there was: it asks for them from now on.
   std::vector<std::shared_ptr<Followed>> take_caught_up(const ReplicaFetcher& steady);
 
@@ -70,6 +73,7 @@ class ReplicaFetcher {
   LeaderOffsets offsets_of(const Followed& one) const;
   void failed(const std::shared_ptr<Followed>& one, const Error& error);
   void record_failure(std::string topic, std::string reason);
+  void request_failed(std::string_view reason);
   void back_off();
 
   ReplicaFetchers& group_;
@@ -90,6 +94,8 @@ class ReplicaFetcher {
   bool other_process_ = false;
   Duration wait_{0};  // after the last failure of a request
   Instant retry_at_{};
+  std::optional<FetchFailure> failure_;
+  std::optional<Instant> response_due_;  // of the pending request
   runtime::Event changed_;
 };
 

@@ -183,6 +183,34 @@ std::optional<ReplicaFetchers::Lag> ReplicaFetchers::lag_of(const ReplicaKey& ke
              .fetcher = steady_of(one).number};
 }
 
+std::vector<status::FailingFetch> ReplicaFetchers::failing_fetches() const {
+  constexpr std::size_t most_listed = 1'000;
+  const Instant now = shard_.clock().now();
+  std::vector<status::FailingFetch> failing;
+  const auto add = [&](BrokerId leader, TopicPartition partition, const FetchFailure& failure) {
+    failing.push_back({.leader = leader,
+                       .partition = std::move(partition),
+                       .failing_ms = (now - failure.since) / std::chrono::milliseconds(1),
+                       .error = failure.error});
+  };
+  for (const auto& [id, fetcher] : fetchers_) {
+    if (const auto failure = fetcher->failure()) add(id.leader, {}, *failure);
+  }
+  // A partition beyond the limit must not pass for working, so it stands for all of its leader.
+  std::map<BrokerId, const FetchFailure*> unlisted;
+  for (const auto& [key, one] : followed_) {
+    if (!one->rejection) continue;
+    if (failing.size() < most_listed) {
+      add(one->leader, one->partition->id(), *one->rejection);
+      continue;
+    }
+    const FetchFailure*& oldest = unlisted[one->leader];
+    if (oldest == nullptr || one->rejection->since < oldest->since) oldest = &*one->rejection;
+  }
+  for (const auto& [leader, failure] : unlisted) add(leader, {}, *failure);
+  return failing;
+}
+
 ReplicaFetcher& ReplicaFetchers::fetcher(FetcherId id) {
   std::unique_ptr<ReplicaFetcher>& fetcher = fetchers_[id];
   if (!fetcher) {

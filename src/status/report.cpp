@@ -38,6 +38,11 @@ void fields(Is<DamagedReplica> auto& replica, auto& field) {
   field("first_corrupt", replica.first_corrupt)("loss", replica.loss);
   field("is_ahead_of_metadata", replica.is_ahead_of_metadata);
 }
+void fields(Is<FailingFetch> auto& one, auto& field) {
+  field("leader", one.leader);
+  fields(one.partition, field);
+  field("failing_ms", one.failing_ms)("error", one.error);
+}
 void fields(Is<IgnoredStep> auto& step, auto& field) {
   field("step_ms", step.step_ms)("left_ms", step.left_ms)("kind", step.kind);
 }
@@ -102,6 +107,11 @@ void fields(Is<Cleanup> auto& one, auto& field) {
   field("clean_bytes", one.clean_bytes)("dirty_bytes", one.dirty_bytes);
   field("oldest_remote_timestamp", one.oldest_remote_timestamp);
 }
+void fields(Is<SkippedLog> auto& one, auto& field) {
+  fields(one.partition, field);
+  field("directory", one.directory)("error", one.error)("awaits", one.awaits);
+  field("retry_ms", one.retry_ms);
+}
 void fields(Is<Replica> auto& replica, auto& field) {
   fields(replica.partition, field);
   field("log_end", replica.log_end)("segments", replica.segments);
@@ -153,6 +163,7 @@ void lists(Is<Report> auto& report, auto list) {
   list("directory", report.directories);
   list("published_directory", report.published_directories);
   list("damaged_replica", report.damaged_replicas);
+  list("failing_fetch", report.failing_fetches);
   list("ignored_step", report.ignored_steps);
   list("invalid_setting", report.invalid_settings);
   list("foreign_voter", report.foreign_voters);
@@ -164,6 +175,7 @@ void lists(Is<Report> auto& report, auto list) {
   list("connection_holder", report.holders);
   list("arrivals", report.arrivals);
   list("cleanup", report.cleanups);
+  list("skipped_log", report.skipped_logs);
   list("replica", report.replicas);
   list("candidate", report.candidates);
   list("reader", report.readers);

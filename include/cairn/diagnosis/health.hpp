@@ -81,6 +81,7 @@ struct Problem {
     retention_delayed,  // for so long that a disk will fill
     not_examined,       // a check failed, so other problems may be missing
     rack_spread,        // a repair has left partitions that do not survive the failure of a rack
+    fetch_failing,      // a follower cannot fetch, and stays in the ISR until the next write
     unknown_topic,      // its metadata is unavailable
     offline,            // no leader: cannot be written or read
     under_min_isr,      // acks=all is rejected
@@ -96,7 +97,7 @@ struct Problem {
   std::vector<BrokerId> missing;
   std::optional<OpenTransaction> open;         // of the last kind
   std::optional<status::Directory> directory;  // of unhealthy_disk and retention_delayed
-  std::vector<TopicPartition> replicas;  // of epoch_behind_log, corrupt_replica and rack_spread
+  std::vector<TopicPartition> replicas;  // the partitions that a problem of a node or rack affects
 };
 
 /// Worst first; empty: healthy.

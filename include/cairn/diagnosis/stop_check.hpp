@@ -41,7 +41,8 @@ struct StopRisk {
   std::size_t required = 0;
   /// It would suffer as much if all other nodes worked, so waiting does not help.
   bool is_unavoidable = false;
-  std::string why_unknown = {};  // of the first kind
+  std::string why_unknown = {};             // of the first kind
+  std::vector<BrokerId> not_fetching = {};  // in the ISR, but not among the remaining replicas
 };
 
 /// Empty if the facts are the cluster's current and complete view.

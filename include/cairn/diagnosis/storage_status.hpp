@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The disks, damaged replicas and remote stores of a cluster, merged from its brokers' status
-// reports. Invariant: a broker's own report takes precedence over what the metadata says about it.
-// Values.
+// The disks, damaged replicas, failing fetches and remote stores of a cluster, merged from its
+// brokers' status reports. Invariant: a broker's own report takes precedence over what the metadata
+// says about it. Values.
 #pragma once
 
 #include <map>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <cairn/client/admin.hpp>
@@ -26,6 +27,8 @@ struct StorageStatus {
   std::map<BrokerId, std::map<TopicPartition, status::DamagedReplica>> damaged;
   std::map<BrokerId, StoreStatus> stores;
   std::map<BrokerId, status::IgnoredStep> ignored_steps;  // the one that is ignored longest
+  /// By follower, leader and partition. Without the brief failures of a change of leaders.
+  std::map<std::tuple<BrokerId, BrokerId, TopicPartition>, status::FailingFetch> failing_fetches;
 
   /// The broker's first directory in that state; null if there is none.
   const status::Directory* find(BrokerId broker, log::DiskState state) const;
@@ -33,6 +36,9 @@ struct StorageStatus {
   const status::Directory* full_within(BrokerId broker, std::chrono::milliseconds time) const;
   /// Null if the replica is intact.
   const status::DamagedReplica* damage(BrokerId broker, const TopicPartition& partition) const;
+  /// Null unless the follower fails to fetch this partition, or all partitions, from that broker.
+  const status::FailingFetch* fetch_failure(BrokerId follower, BrokerId leader,
+                                            const TopicPartition& partition) const;
 };
 
 StorageStatus merge_storage(const client::ClusterDescription& cluster,

@@ -20,6 +20,7 @@
 #include <cairn/runtime/network.hpp>
 #include <cairn/runtime/shard.hpp>
 #include <cairn/runtime/shared_rates.hpp>
+#include <cairn/status/report.hpp>
 
 namespace cairn::partition {
 
@@ -70,6 +71,8 @@ class ReplicaFetchers {
   std::optional<Lag> lag_of(const replication::ReplicaKey& key) const;
   /// The most of them all.
   std::int64_t max_lag() const;
+  /// Only of partitions that are followed now, and only until a fetch succeeds.
+  std::vector<status::FailingFetch> failing_fetches() const;
   /// Leaders' brokers whose connection has broken, or cannot be made, since when.
   const std::map<BrokerId, Instant>& unreachable() const { return unreachable_; }
   /// Gets each change of that: since when, or nothing once the broker has answered.

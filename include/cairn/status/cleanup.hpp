@@ -34,4 +34,12 @@ struct Cleanup {
   std::int64_t oldest_remote_timestamp = no_timestamp;  // the largest of the oldest remote segment
 };
 
+/// A replica on this broker, leader or follower, that the log cleaner skips after a failure.
+struct SkippedLog {
+  TopicPartition partition = {};
+  std::string directory = {}, error = {};
+  std::string awaits = {};    // "space", "repair" or "restart"
+  std::int64_t retry_ms = 0;  // until the next attempt, if it awaits space
+};
+
 }  // namespace cairn::status

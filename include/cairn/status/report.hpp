@@ -74,6 +74,14 @@ struct DamagedReplica {
   bool is_ahead_of_metadata = false;
 };
 
+/// Replica fetches of this broker that have not succeeded since they began to fail.
+struct FailingFetch {
+  BrokerId leader = no_broker;
+  TopicPartition partition = {};  // without a topic, whole requests fail
+  std::int64_t failing_ms = 0;
+  std::string error = {};
+};
+
 /// Why retention and compaction do not follow the broker's clock on one shard.
 struct IgnoredStep {
   std::int64_t step_ms = 0;  // or the difference from other brokers, or the wait for them so far
@@ -200,6 +208,7 @@ struct Report {
   std::vector<Directory> directories;            // of this node
   std::vector<Directory> published_directories;  // the unhealthy ones of all brokers
   std::vector<DamagedReplica> damaged_replicas;
+  std::vector<FailingFetch> failing_fetches;
   std::vector<IgnoredStep> ignored_steps;
   std::vector<InvalidSetting> invalid_settings;
   std::vector<ForeignVoter> foreign_voters;
@@ -211,6 +220,7 @@ struct Report {
   std::vector<ConnectionHolder> holders;
   std::vector<Arrivals> arrivals;
   std::vector<Cleanup> cleanups;
+  std::vector<SkippedLog> skipped_logs;
   std::vector<Replica> replicas;
   std::vector<Candidate> candidates;
   std::vector<Reader> readers;

@@ -19,6 +19,7 @@
 #include <cairn/runtime/permits.hpp>
 #include <cairn/runtime/shared_rates.hpp>
 #include <cairn/runtime/task_group.hpp>
+#include <cairn/status/cleanup.hpp>
 #include <cairn/storage/environment.hpp>
 #include <cairn/storage/log_row.hpp>
 
@@ -104,6 +105,7 @@ class Cleaner {
   void configure(const CleanerOptions& options);
 
   std::size_t uncleanable_count() const;
+  std::vector<status::SkippedLog> skipped_logs() const;
 
  private:
   /// A log left out: for a while, or for ever.
@@ -112,6 +114,7 @@ class Cleaner {
     Instant until;
     bool uncleanable;
     bool awaits_repair = false;
+    std::string error = {};
   };
   struct Candidate {
     std::shared_ptr<PartitionLog> log;

@@ -137,6 +137,13 @@ void add_ignored_step(Broker& broker, status::Report& report) {
                                   .kind = names[std::to_underlying(doubt->kind)]});
 }
 
+void add_failing_work(Broker& broker, status::Report& report) {
+  if (partition::Replication* replication = broker.partitions.replication())
+    report.failing_fetches = replication->fetchers().failing_fetches();
+  report.skipped_logs = broker.partitions.directories().cleaner().skipped_logs();
+  if (report.skipped_logs.size() > most_items) report.skipped_logs.resize(most_items);
+}
+
 void add_invalid_settings(const metadata::Image& image, BrokerId self, status::Report& report) {
   const std::string own_name = fmt::format("{}", self);
   for (const auto& [resource, overrides] : image.configs) {
@@ -319,6 +326,7 @@ void add_group(const Broker& broker, const std::string& id, status::Report& repo
 status::Report report_of_shard(Broker& broker, const Wanted& wanted) {
   status::Report report;
   if (wanted.node) add_topic_traffic(broker, report);
+  if (wanted.node) add_failing_work(broker, report);
   if (wanted.events) report.events = broker.shard.history().events();
   if (wanted.connections) add_connections(broker, report);
   const auto image = broker.image();
@@ -359,6 +367,8 @@ void omit_forbidden(const Access& access, status::Report& report) {
   std::erase_if(report.replicas, hides_partition);
   std::erase_if(report.arrivals, hides_partition);
   std::erase_if(report.cleanups, hides_partition);
+  std::erase_if(report.skipped_logs, hides_partition);
+  std::erase_if(report.failing_fetches, hides_partition);
   std::erase_if(report.damaged_replicas, hides_partition);
   std::erase_if(report.candidates, hides_partition);
   std::erase_if(report.tiered_partitions, hides_partition);

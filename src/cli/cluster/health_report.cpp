@@ -60,6 +60,8 @@ const char* name_of(Problem::Kind kind) {
       return "not_examined";
     case Kind::rack_spread:
       return "rack_spread";
+    case Kind::fetch_failing:
+      return "fetch_failing";
     case Kind::unknown_topic:
       return "unknown_topic";
     case Kind::offline:

@@ -186,14 +186,18 @@ bool Cleaner::is_left_out(const std::shared_ptr<PartitionLog>& log) const {
 void Cleaner::judge(const std::shared_ptr<PartitionLog>& log, const Error& error) {
   if (is_cleaning_interrupted(error) || !log->healthy()) return;
   if (runtime::is_no_space(error)) {
-    logging::warn("log cleaning postponed: partition={} cause={}", log->partition(), error.why);
-    set_aside_.push_back({log, environment_.clock.now() + space_retry, false});
+    logging::warn("log cleaning postponed: partition={} cause={}", log->partition(),
+                  error.message());
+    set_aside_.push_back({.log = log,
+                          .until = environment_.clock.now() + space_retry,
+                          .uncleanable = false,
+                          .error = std::string(error.message())});
     return;
   }
   const bool awaits_repair = log->damage().first_corrupt().has_value();
   logging::error("log cleaner failed, skipping the partition until {}: partition={} cause={}",
                  awaits_repair ? "it is repaired" : "restart", log->partition(), error.why);
-  set_aside_.push_back({log, Instant::max(), true, awaits_repair});
+  set_aside_.push_back({log, Instant::max(), true, awaits_repair, std::string(error.message())});
   show_uncleanable();
 }
 
@@ -235,6 +239,25 @@ void Cleaner::note(const std::shared_ptr<PartitionLog>& log, const CleaningRepor
 std::size_t Cleaner::uncleanable_count() const {
   return static_cast<std::size_t>(std::ranges::count_if(
       set_aside_, [](const SetAside& each) { return each.uncleanable && !each.log.expired(); }));
+}
+
+std::vector<status::SkippedLog> Cleaner::skipped_logs() const {
+  std::vector<status::SkippedLog> skipped;
+  for (const SetAside& each : set_aside_) {
+    const auto log = each.log.lock();
+    if (!log || !log->healthy() || !log->options().cleaning.compact) continue;
+    status::SkippedLog one{.partition = log->partition(),
+                           .directory = log->health().path(),
+                           .error = each.error,
+                           .awaits = each.awaits_repair ? "repair" : "restart"};
+    if (!each.uncleanable) {
+      one.awaits = "space";
+      one.retry_ms = std::max<std::int64_t>(
+          (each.until - environment_.clock.now()) / std::chrono::milliseconds(1), 0);
+    }
+    skipped.push_back(std::move(one));
+  }
+  return skipped;
 }
 
 void Cleaner::show_uncleanable() {

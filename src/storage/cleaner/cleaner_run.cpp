@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/display.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
@@ -312,7 +313,12 @@ runtime::Task<Result<>> CleaningRun::clean_group(Segments group, Offset end,
                                                  log::BatchFilter& filter) {
   std::uint64_t bytes = 0;
   for (const auto& segment : group) bytes += segment->size;
-  CO_TRY(co_await log_->health().check_room(environment_.disk, bytes));
+  Result<> room = co_await log_->health().check_room(environment_.disk, bytes);
+  if (!room) {
+    room.error().detail = ErrorDetail(fmt::format("no space for a copy of {} of segments",
+                                                  human_bytes(static_cast<double>(bytes))));
+    co_return room;
+  }
   CleanedSegment cleaned(environment_, log_->health(), directory_, group.front()->base_offset);
   changed_ = group.size() > 1;
   Result<> done = co_await copy_group(group, end, filter, cleaned);

@@ -19,9 +19,10 @@ from cairn_process import Cairn, free_port, run
 from chaos_cluster import SmallDisk
 from fault_shim import SHIM, preloaded
 from findings import SOON, Member, NamedClient, Operator, now_ms, repeating
+from links import Links
 from namespaces import in_namespaces
 from needs import skip
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 from wire import array, record_batch, string
 
 SETTINGS = {"offsets.topic.num.partitions": 1, "replica.lag.time.max.ms": 2000,
@@ -164,6 +165,43 @@ def test_followers_cannot_reach_the_leader(scene):
     cairn("topic", "create", "orders", "--assign", "1,2", "--config", "min.insync.replicas=1")
     scene.keep_writing("orders", acks=1)
     cairn.expect("topic orders", "follower_fetch_failing", "broker 2 cannot fetch from broker 1")
+
+
+@pytest.mark.parametrize("how", ["reset", "hold"])
+def test_a_follower_of_an_idle_partition_cannot_fetch(scene, how):
+    gate = free_port()
+    links = Links([(gate, scene.divert_followers(gate), 1)])
+    scene.callback(links.close)
+    cairn = start(scene)
+    links.started(3, scene.node(3).process.pid)
+    cairn("topic", "create", "orders", "--assign", "1,2,3", "--config", "min.insync.replicas=2")
+    cairn("produce", "orders", stdin="order\n")
+    cairn("cluster", "can-stop", 2, "--wait", WAIT_SECONDS)
+    links.cut([(3, 1)], how)
+    finding = cairn.expect("topic orders", "follower_fetch_failing", "broker 3 cannot fetch from broker 1")
+    assert "although it is in the ISR" in finding["summary"]
+    assert "broker 3 is in the ISR of orders-0, but cannot fetch" in cairn("cluster", "health", code=1)
+    for needed in (1, 2):
+        assert "the replica fetches of node 3 fail" in cairn("cluster", "can-stop", needed, code=1)
+    cairn("cluster", "can-stop", 3, "--wait", WAIT_SECONDS)
+    links.heal()
+    cairn("cluster", "can-stop", 2, "--wait", 5)
+    cairn("cluster", "health", "--wait", 5)
+
+
+def test_the_fetch_failures_of_a_restart_end_with_it(scene):
+    cairn = start(scene)
+    cairn("topic", "create", "orders", "--assign", "1,2,3", "--config", "min.insync.replicas=2")
+    cairn("produce", "orders", stdin="order\n")
+    client = wire.Client(scene.node(2).bootstrap)
+    scene.node(1).kill()
+    wait_until(lambda: client.partitions("orders")[0][0] in (2, 3), "another leader")
+    scene.node(1).start()
+    wait_until(lambda: len(client.partitions("orders")[0][1]) == 3, "the whole ISR")
+    assert "cannot fetch" not in cairn.attempt("cluster", "health").stdout
+    for node in (2, 3):
+        assert "replica fetches" not in cairn.attempt("cluster", "can-stop", node).stdout
+    cairn("cluster", "can-stop", 2, "--wait", 5)
 
 
 @pytest.mark.cluster(replica_fetch_max_bytes=1024, replica_fetch_response_max_bytes=1024)
@@ -351,6 +389,18 @@ def test_retention_cannot_free_a_disk(scene):
                                ("active", "retention_active_segment", "active segment"),
                                ("compacted", "retention_cleaner", "log.cleaner.enable")):
         cairn.expect(f"topic {topic}", code, cause)
+
+
+@pytest.mark.cluster(size=1, log_cleaner_backoff_ms=200, cairn_journal_max_bytes=0)
+@in_namespaces
+def test_compaction_waits_for_space(scene):
+    disk, cairn = scene.small_disk(1, 200 * MIB), start(scene)
+    cairn("topic", "create", "orders", "-c", "cleanup.policy=compact", "-c", f"segment.bytes={110 * MIB}")
+    cairn("produce", "orders", "-K", ":", stdin=("key:" + "x" * 100_000 + "\n") * 1200)
+    for subject in ("", "topic orders"):
+        finding = cairn.expect(subject, "retention_cleaner", "no space for a copy of", f"free space in {disk.root}", "tries again in")
+        assert finding["summary"] == "the compaction of orders-0 on broker 1 waits for disk space"
+    assert "next check" not in cairn("why", "topic", "orders", "--sample", 0, "--stalled-after", 0, code=1)
 
 
 @pytest.mark.cluster(size=1)

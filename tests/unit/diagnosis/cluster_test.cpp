@@ -66,6 +66,19 @@ TEST_F(ClusterCauses, cleaner_holds_retention) {
   expect(Code::retention_cleaner, "log.cleaner.enable is false");
 }
 
+TEST_F(ClusterCauses, cleaner_skips_the_log_of_a_follower_STOP9) {
+  report(2).skipped_logs = {{.partition = orders(0),
+                             .directory = "/data",
+                             .error = "no space",
+                             .awaits = "space",
+                             .retry_ms = 60'000}};
+  EXPECT_EQ(
+      first("topic", "orders", Code::retention_cleaner, "no space; free space in /data").summary,
+      "the compaction of orders-0 on broker 2 waits for disk space");
+  report(2).skipped_logs[0].awaits = "restart";
+  first("broker", "2", Code::retention_cleaner, "after a restart of broker 2");
+}
+
 TEST_F(ClusterCauses, voters_are_unreachable) {
   for (const std::size_t voter : {1U, 2U}) facts.status.quorum->voters[voter].last_fetch = ago(30s);
   facts.status.silent[BrokerId(2)] = "connection refused";

@@ -99,6 +99,25 @@ TEST_F(PartitionCauses, follower_fetches_are_rejected) {
   expect(Code::follower_fetch_failing, "cannot fetch from broker 1: CLUSTER_AUTHORIZATION_FAILED");
 }
 
+TEST_F(PartitionCauses, follower_in_the_isr_cannot_fetch_STOP8) {
+  report(3).failing_fetches = {{.leader = BrokerId(1), .failing_ms = 60'000, .error = "refused"}};
+  first("topic", "orders", Code::follower_fetch_failing,
+        "broker 3 cannot fetch from broker 1: refused");
+  facts.status.storage = merge_storage(facts.status.cluster, {{BrokerId(3), &report(3)}});
+  const std::vector<Problem> problems = judge(facts.status);
+  ASSERT_EQ(problems.size(), 1U);
+  EXPECT_EQ(problems[0].kind, Problem::Kind::fetch_failing);
+  EXPECT_EQ(problems[0].replicas, std::vector{orders(0)});
+}
+
+TEST_F(PartitionCauses, brief_or_ended_fetch_failures_are_no_finding) {
+  report(3).failing_fetches = {{.leader = BrokerId(1), .failing_ms = 500}};
+  happen(2,
+         {.kind = EventKind::replication, .code = event_code::fetch_failed, .broker = BrokerId(1)},
+         1s, 30s);
+  EXPECT_THAT(findings(), IsEmpty());
+}
+
 TEST_F(PartitionCauses, follower_is_slower_than_the_producers) {
   lose_follower();
   survey_again();

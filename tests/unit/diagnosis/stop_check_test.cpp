@@ -30,6 +30,9 @@ class StopCheck : public Scene {
     followers().voters.erase(BrokerId(id));
     followers().nodes.erase(BrokerId(id));
   }
+  void fail_fetches(int follower, int leader, const TopicPartition& id = {}) {
+    facts.status.storage.failing_fetches[{BrokerId(follower), BrokerId(leader), id}] = {};
+  }
   void take_down(int id) {
     fence(id);
     for (std::size_t i = 0; i < 3; ++i) {
@@ -97,6 +100,36 @@ TEST_F(StopCheck, counts_a_full_directory_only_for_its_own_replicas_STOP2) {
   EXPECT_EQ(risks({2}).front().partition, orders(1));
   seen.writable.erase(BrokerId(3));
   EXPECT_EQ(risks({2}).size(), 3U);
+}
+
+TEST_F(StopCheck, does_not_count_on_a_follower_whose_fetches_fail_STOP7) {
+  fail_fetches(3, 1);
+  EXPECT_THAT(risks({3}), IsEmpty());
+  // Broker 1 leads orders-0, and may become the leader of orders-1. Broker 3 leads orders-2.
+  ASSERT_EQ(risks({2}).size(), 2U);
+  EXPECT_FALSE(risks({2}).front().is_unavoidable);
+  EXPECT_THAT(describe(risks({2}).front()), HasSubstr("the replica fetches of node 3 fail"));
+  ASSERT_EQ(risks({1}).size(), 1U);
+  EXPECT_EQ(risks({1}).front().partition, orders(0));
+}
+
+TEST_F(StopCheck, allows_a_leader_from_which_no_follower_can_fetch) {
+  fail_fetches(2, 1);
+  fail_fetches(3, 1);
+  EXPECT_THAT(risks({1}), IsEmpty());
+}
+
+TEST_F(StopCheck, counts_on_a_failing_follower_as_the_only_replica) {
+  facts.status.min_isr["orders"] = 1;
+  fail_fetches(1, 3);
+  fail_fetches(3, 1);
+  EXPECT_THAT(risks({2}), IsEmpty());
+}
+
+TEST_F(StopCheck, counts_a_rejected_fetch_only_for_its_partition) {
+  fail_fetches(3, 1, orders(0));
+  ASSERT_EQ(risks({2}).size(), 1U);
+  EXPECT_EQ(risks({2}).front().partition, orders(0));
 }
 
 TEST_F(StopCheck, needs_a_broker_with_a_full_directory) {

@@ -74,6 +74,22 @@ TEST(Extensions, status_items_of_a_node_are_json) {
               R"("records_in":4.5})");
 }
 
+TEST(Extensions, status_items_of_failing_work_are_json) {
+  expect_item(
+      &Report::failing_fetches,
+      {.leader = BrokerId(2), .partition = {"a", PartitionIndex(3)}, .failing_ms = 4, .error = "b"},
+      R"({"type":"failing_fetch","leader":2,"topic":"a","partition":3,"failing_ms":4,)"
+      R"("error":"b"})");
+  expect_item(&Report::skipped_logs,
+              {.partition = {"a", PartitionIndex(2)},
+               .directory = "b",
+               .error = "c",
+               .awaits = "d",
+               .retry_ms = 3},
+              R"({"type":"skipped_log","topic":"a","partition":2,"directory":"b","error":"c",)"
+              R"("awaits":"d","retry_ms":3})");
+}
+
 TEST(Extensions, status_items_of_directories_are_json) {
   expect_item(&Report::strays, {.path = "a"}, R"({"type":"stray","path":"a"})");
   expect_item(&Report::full_directories, {.path = "a"}, R"({"type":"full_directory","path":"a"})");
