@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <map>
 #include <tuple>
 
 #include <cairn/base/event_codes.hpp>
 #include <cairn/base/history.hpp>
+#include <cairn/base/mutant.hpp>
 
 namespace cairn {
 namespace {
 
 constexpr std::chrono::minutes longest_gap_of_repetition(1);
+constexpr std::chrono::hours longest_relevance(24);
 
 constexpr std::array<std::string_view, event_kinds> event_kind_names = {
     "isr_change",        "leader_change",  "rebalance",      "group",
@@ -41,6 +44,17 @@ void limit_texts(HistoryEvent& event) {
   }
 }
 
+/// The oldest event of the most frequent code, unless another one is too old to explain anything.
+HistoryEvent& event_to_displace(std::vector<HistoryEvent>& ring, WallTime now) {
+  HistoryEvent& oldest = *std::ranges::min_element(ring, {}, &HistoryEvent::last);
+  if (now - oldest.last > longest_relevance || MUTANT("REP7")) return oldest;
+  std::map<std::string_view, int> counts;
+  for (const HistoryEvent& event : ring) ++counts[event.code];
+  return *std::ranges::min_element(ring, {}, [&counts](const HistoryEvent& event) {
+    return std::pair(-counts[event.code], event.last);
+  });
+}
+
 }  // namespace
 
 std::string_view to_string(EventKind kind) {
@@ -66,7 +80,7 @@ void History::record(HistoryEvent event, WallTime now) {
   if (ring.size() < events_per_kind) {
     ring.push_back(std::move(event));
   } else {
-    *std::ranges::min_element(ring, {}, &HistoryEvent::last) = std::move(event);
+    event_to_displace(ring, now) = std::move(event);
   }
 }
 

@@ -111,16 +111,6 @@ void Repairs::submit(std::shared_ptr<Partition> partition) {
   tasks_.spawn(run(corrupt));
 }
 
-std::vector<TopicPartition> Repairs::corrupt_replicas() const {
-  std::vector<TopicPartition> ids;
-  for (const auto& [key, corrupt] : *replicas_) {
-    if (const auto partition = corrupt.partition.lock(); needs_repair(partition)) {
-      ids.push_back(partition->id());
-    }
-  }
-  return ids;
-}
-
 Task<> Repairs::stop() {
   tasks_.cancel();
   co_await tasks_.join();

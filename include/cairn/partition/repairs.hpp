@@ -37,8 +37,6 @@ class Repairs {
   void adopt(std::shared_ptr<const metadata::Image> image);
   /// The partition's log has corrupt ranges. Idempotent.
   void submit(std::shared_ptr<Partition> partition);
-  /// The replicas that still need a repair.
-  std::vector<TopicPartition> corrupt_replicas() const;
   runtime::Task<> stop();
 
  private:

@@ -106,22 +106,12 @@ void add_if_damaged(const partition::Partition& partition, status::Report& repor
                                      .is_ahead_of_metadata = is_ahead});
 }
 
-/// The history and the pending repairs name the replicas that may be damaged, which saves a pass
-/// over all partitions.
+/// A faulty disk can damage all its replicas, so the list is limited.
 void add_damaged_replicas(Broker& broker, status::Report& report) {
-  std::set<TopicPartition> suspects;
-  for (const HistoryEvent& event : broker.shard.history().events()) {
-    if (event.kind != EventKind::replication || event.code == event_code::fetch_failed) continue;
-    if (event.partition >= 0) suspects.insert({event.topic, PartitionIndex(event.partition)});
-  }
-  if (partition::Replication* replication = broker.partitions.replication()) {
-    for (TopicPartition& id : replication->repairs().corrupt_replicas())
-      suspects.insert(std::move(id));
-  }
-  for (const TopicPartition& id : suspects) {
-    const auto partition = broker.partitions.find(id.topic, id.partition);
-    if (partition != nullptr) add_if_damaged(*partition, report);
-  }
+  constexpr std::size_t most_listed = 1'000;
+  broker.partitions.for_each([&](const std::shared_ptr<partition::Partition>& partition) {
+    if (report.damaged_replicas.size() < most_listed) add_if_damaged(*partition, report);
+  });
 }
 
 void add_ignored_step(Broker& broker, status::Report& report) {

@@ -42,6 +42,18 @@ TEST(History, counts_a_repetition_within_a_minute_instead_of_adding_it) {
   EXPECT_EQ(events[0].last - events[0].first, std::chrono::seconds(100));
 }
 
+TEST(History, keeps_a_rare_code_through_a_flood_of_another_for_a_day_REP7) {
+  History history;
+  const auto keeps_rare_after_flood = [&history](WallTime time) {
+    for (int i = 0; i < 1'000; ++i)
+      history.record({.kind = EventKind::replication, .code = "flood", .partition = i}, time);
+    return std::ranges::count(history.events(), "rare", &HistoryEvent::code) == 1;
+  };
+  history.record({.kind = EventKind::replication, .code = "rare"}, from_timestamp(0));
+  EXPECT_TRUE(keeps_rare_after_flood(from_timestamp(0) + std::chrono::hours(23)));
+  EXPECT_FALSE(keeps_rare_after_flood(from_timestamp(0) + std::chrono::hours(25)));
+}
+
 TEST(History, has_fixed_memory_and_a_flood_displaces_only_its_own_kind) {
   History history;
   history.record({.kind = EventKind::rebalance}, from_timestamp(0));
