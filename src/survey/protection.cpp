@@ -69,14 +69,20 @@ bool edit_protection(std::vector<std::string>& list, Protection change,
 
 }  // namespace
 
-Task<std::optional<std::vector<std::string>>> query_protected_topics(client::Admin& admin) {
+Task<Result<std::optional<std::vector<std::string>>>> find_protected_topics(client::Admin& admin) {
   Inquiry inquiry{admin.cluster()};
   // A request that is denied would be an entry in the audit log.
   co_await add_cluster_operations(inquiry);
   if (!inquiry.may(AclOperation::describe_configs)) co_return std::nullopt;
   auto entries = co_await read_protected_topics(admin);
-  if (!entries) co_return std::nullopt;
+  if (code_of(entries) == ErrorCode::cluster_authorization_failed) co_return std::nullopt;
+  if (!entries) co_return std::unexpected(entries.error());
   co_return *std::move(entries);
+}
+
+Task<std::optional<std::vector<std::string>>> query_protected_topics(client::Admin& admin) {
+  const auto entries = co_await find_protected_topics(admin);
+  co_return entries.value_or(std::nullopt);
 }
 
 Task<Result<std::vector<std::string>>> change_protection(client::Admin& admin, Protection change,

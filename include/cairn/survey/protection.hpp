@@ -13,7 +13,10 @@
 
 namespace cairn::survey {
 
-/// Nothing if the user may not read the entries, or the request fails. Kafka has none.
+/// Nothing if the user may not read the entries. Kafka has none.
+runtime::Task<Result<std::optional<std::vector<std::string>>>> find_protected_topics(
+    client::Admin& admin);
+/// For listings: also nothing if the request fails.
 runtime::Task<std::optional<std::vector<std::string>>> query_protected_topics(client::Admin& admin);
 
 enum class Protection : std::uint8_t { add, remove };

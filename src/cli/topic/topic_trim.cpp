@@ -39,7 +39,12 @@ Task<Result<client::Partitions>> partitions_to_trim(Admin& admin, const TrimArgu
   if (survey::is_internal(topic))
     co_return fail(ErrorCode::policy_violation,
                    "the cluster needs the records of an internal topic");
-  const ProtectedTopics entries = co_await survey::query_protected_topics(admin);
+  CO_TRY(const ProtectedTopics entries, co_await survey::find_protected_topics(admin));
+  if (!entries) {
+    fmt::print(stderr,
+               "cairn: warning: the topic may be protected; checking that needs DescribeConfigs "
+               "on the cluster\n");
+  }
   if (const auto entry = entries ? config::protecting_entry(*entries, name) : std::nullopt) {
     co_return fail(
         ErrorCode::policy_violation, "the topic is protected",
