@@ -25,7 +25,8 @@ constexpr DamageText being_repaired{
 constexpr DamageText repair_fails{
     "broker {0} cannot repair corrupt records in {1}",
     "the repair from the other replicas has failed, and Cairn keeps trying; start the brokers of "
-    "those replicas, and check the free space"};
+    "those replicas, and check the free space; a rebuild also needs min.insync.replicas other "
+    "in-sync replicas, so add one with `cairn cluster reassign` if there are too few"};
 constexpr DamageText corrupt_alone{
     "broker {0} cannot repair corrupt records in {1}",
     "there is no other replica, so consumers cannot read past those records; stop the broker, and "

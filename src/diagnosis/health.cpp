@@ -113,7 +113,11 @@ std::string why_store_is_unusable(const StoreStatus& status) {
     return fmt::format("cannot use remote storage {}: {}", store.url, store.error);
   if (status.awaits_owner)
     return fmt::format("has not confirmed yet that this cluster owns {}", store.url);
-  if (status.unlisted.empty()) return {};
+  if (status.unlisted.empty() && status.stuck.empty()) return {};
+  if (status.unlisted.empty()) {
+    return fmt::format("keeps failing to use remote storage for {}; `cairn doctor` has the cause",
+                       partition_names(status.stuck));
+  }
   return fmt::format(
       "cannot read or delete the remote records of {}: __remote_log_metadata does not list them; "
       "run `cairn tiering rebuild`",

@@ -17,9 +17,11 @@ StoreStatus store_status_of(const status::Report& report) {
   found.awaits_owner = has_owners && found.store.claim < 0;
   for (const status::TieredPartition& one : report.tiered_partitions) {
     if (!one.error.empty()) found.failing.push_back(one.partition);
+    if (!one.error.empty() && one.failing_ms >= 60'000) found.stuck.push_back(one.partition);
     if (one.unlisted_from != no_offset) found.unlisted.push_back(one.partition);
   }
   put_user_topics_first(found.failing);
+  put_user_topics_first(found.stuck);
   put_user_topics_first(found.unlisted);
   return found;
 }

@@ -29,6 +29,7 @@ class RemoteFailure {
   }
   const std::string& message() const { return message_; }
   WallTime since() const { return since_; }
+  std::chrono::milliseconds duration() const { return last_ - since_; }
 
  private:
   std::string message_;

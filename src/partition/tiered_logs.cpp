@@ -135,6 +135,7 @@ status::TieredPartition TieredLogs::describe(const Partition& partition) const {
     if (!store_.error.empty() || !failure->is_current(shard_.clock().wall())) continue;
     one.error = failure->message();
     one.failing_since = to_timestamp(failure->since());
+    one.failing_ms = std::max<std::int64_t>(one.failing_ms, failure->duration().count());
   }
   return one;
 }

@@ -150,7 +150,7 @@ void fields(Is<TieredPartition> auto& one, auto& field) {
   field("uploaded_end", one.uploaded_end)("local_bytes", one.local_bytes);
   field("remote_segments", one.remote_segments)("remote_bytes", one.remote_bytes);
   field("backlog_segments", one.backlog_segments)("backlog_bytes", one.backlog_bytes);
-  field("error", one.error)("failing_since", one.failing_since);
+  field("error", one.error)("failing_since", one.failing_since)("failing_ms", one.failing_ms);
   field("unlisted_from", one.unlisted_from)("unlisted_to", one.unlisted_to);
   field("rebuild_order", one.rebuild_order)("rebuild_error", one.rebuild_error);
   field("restored_segments", one.restored_segments);

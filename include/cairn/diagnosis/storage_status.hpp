@@ -19,6 +19,7 @@ struct StoreStatus {
   status::RemoteStore store = {};
   bool awaits_owner = false;  // it has not found out yet which copy of the cluster owns the store
   std::vector<TopicPartition> failing = {}, unlisted = {};
+  std::vector<TopicPartition> stuck = {};  // those that have kept failing for a minute
 };
 
 struct StorageStatus {

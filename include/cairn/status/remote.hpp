@@ -31,6 +31,7 @@ struct TieredPartition {
   std::int64_t backlog_segments = 0, backlog_bytes = 0;
   std::string error = {};  // of its uploads, deletions or reads, unless the whole store fails
   std::int64_t failing_since = no_timestamp;
+  std::int64_t failing_ms = 0;  // from the first failure to the latest
   /// The first remote records that __remote_log_metadata does not list: [from, to).
   Offset unlisted_from = no_offset, unlisted_to = no_offset;
   /// The last order that the leader has attempted, with its result. -1: a release without rebuilds.

@@ -44,6 +44,8 @@ TEST_F(Delays, a_store_that_cannot_be_used_is_a_problem_W2) {
   store.error.clear();
   report(2).tiered_partitions = {{.partition = orders(1), .unlisted_from = Offset(0)}};
   EXPECT_THAT(problems(), ElementsAre(HasSubstr("cairn tiering rebuild")));
+  report(2).tiered_partitions = {{.partition = orders(1), .error = "gone", .failing_ms = 60'000}};
+  EXPECT_THAT(problems(), ElementsAre(HasSubstr("to use remote storage for orders-1")));
 }
 
 TEST_F(Delays, an_unknown_owner_is_a_problem_in_releases_that_have_owners_W2) {
