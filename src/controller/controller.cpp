@@ -127,7 +127,7 @@ bool Controller::is_withdrawn() const { return core_->broker.disks().is_withdraw
 
 Task<Result<>> Controller::leave_local() { return core_->broker.leave(); }
 
-Task<> Controller::learn_latest(Duration limit) { return core_->learn_latest(limit); }
+Task<bool> Controller::learn_latest(Duration limit) { return core_->learn_latest(limit); }
 
 Task<> Controller::hand_over() { return core_->hand_over(); }
 

@@ -110,18 +110,20 @@ runtime::Task<Result<>> Controller::Core::commit_of(MetadataTimeline::Basis basi
 
 /// A leader that was replaced can commit nothing, and a follower asks the leader once more: what it
 /// was told before may be old.
-runtime::Task<> Controller::Core::learn_latest(Duration limit) {
+runtime::Task<bool> Controller::Core::learn_latest(Duration limit) {
   const Instant began = now(), deadline = began + limit;
-  if (is_alone()) co_return;
+  if (is_alone()) co_return true;
   while (known_as_of < began || !node->caught_up()) {
     if (active()) {
       enqueue({{protocol::NoOpRecord{}, 0}});
       const Result<> committed_it = co_await commit_of(timeline.basis());
       if (committed_it) break;
     }
-    if (now() >= deadline || !co_await progress.wait_until(shard.clock(), deadline)) co_return;
+    if (now() >= deadline || !co_await progress.wait_until(shard.clock(), deadline))
+      co_return false;
   }
   co_await publisher.delivered(committed()->offset, deadline);
+  co_return now() < deadline;
 }
 
 /// The epoch's first batch is appended: this node decides from here on.

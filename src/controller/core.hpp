@@ -79,7 +79,7 @@ struct Controller::Core {
   runtime::Task<> let_quorum_change();
   runtime::Task<Result<>> room_in_outbox();
   runtime::Task<Result<>> commit_of(MetadataTimeline::Basis basis);
-  runtime::Task<> learn_latest(Duration limit);
+  runtime::Task<bool> learn_latest(Duration limit);
   void activate();
   void deactivate();
   void resign_if_unheard();

@@ -32,6 +32,8 @@ void add_no_controller(Examination& exam, const Problem& problem) {
   for (const auto& [id, why] : exam.facts.status.silent) {
     finding.evidence.push_back(fmt::format("broker {} cannot be reached: {}", id, why));
   }
+  finding.evidence.emplace_back(
+      "retention and compaction wait until a majority of the controllers runs, or a disk is full");
   exam.add(std::move(finding));
 }
 

@@ -42,6 +42,8 @@ DataSide::DataSide(const DataSeams& seams, const config::ServerConfig& config,
 
 void DataSide::connect(controller::Controller& controller, std::string cluster_id) {
   to_controller = std::make_unique<ToController>(seams.shard, controller);
+  confirmation = std::make_unique<MetadataConfirmation>(seams.shard, controller);
+  environment.confirm_metadata = [this] { return confirmation->confirm(); };
   partitions.connect(to_brokers, *to_controller, throttles);
   partitions.replication()->fetchers().tell_reach(
       [this](BrokerId id, std::optional<Instant> since) { broadcast_reachability(id, since); });

@@ -21,6 +21,7 @@
 #include <cairn/transport/acceptor.hpp>
 #include <cairn/transport/secure_network.hpp>
 
+#include "metadata_confirmation.hpp"
 #include "to_controller.hpp"
 
 namespace cairn::server {
@@ -66,6 +67,7 @@ struct DataSide {
   storage::LogDirectories directories;
   transport::SecureNetwork to_brokers;  // of the cluster
   std::unique_ptr<ToController> to_controller;
+  std::unique_ptr<MetadataConfirmation> confirmation;          // null before connect()
   std::shared_ptr<partition::ReplicationThrottles> throttles;  // the same on every shard
   partition::PartitionTable partitions;
   coordinator::GroupCoordinator groups;

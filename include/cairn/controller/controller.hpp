@@ -122,8 +122,8 @@ class Controller {
   /// The broker has applied the image and serves. When this returns every subscriber has seen an
   /// image in which it is unfenced.
   runtime::Task<Result<>> unfence_local();
-  /// Returns when every subscriber knows all that was committed before the call, or after `limit`.
-  runtime::Task<> learn_latest(Duration limit);
+  /// True once every subscriber knows all that was committed before the call; false after `limit`.
+  runtime::Task<bool> learn_latest(Duration limit);
   /// Of the directories that it registered with, these have failed: the next heartbeat, at once,
   /// tells the active controller, which takes their replicas' leaderships away.
   void report_failed_directories(std::vector<DirectoryId> failed);

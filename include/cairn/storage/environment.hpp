@@ -171,6 +171,8 @@ struct Environment {
   std::function<void(PartitionLog&)> on_corruption;
   /// Whether another replica may lack committed records of the log. Empty: none does.
   std::function<bool(const PartitionLog&)> has_replica_behind;
+  /// Whether the logs' options have all committed changes. Empty: they always have.
+  std::function<runtime::Task<bool>()> confirm_metadata;
   std::map<std::string, TopicPartition> strays;  // by their directory
   DelayedDeletes deletes;         // LogDirectories runs it, or else the owner: spawn deletes.run()
   Preallocations preallocations;  // the logs that hold unused space

@@ -6,6 +6,8 @@
 #include <cairn/storage/cleaner.hpp>
 #include <cairn/storage/partition_log.hpp>
 
+#include "log/current_settings.hpp"
+
 namespace cairn::storage {
 
 namespace {
@@ -119,6 +121,13 @@ runtime::Task<bool> Cleaner::clean_one() {
   if (!dirtiest.log) co_return false;
   // Between pick's last look and this line nothing waited.
   in_progress_.push_back(dirtiest.log);
+  // The range was chosen by the present options.
+  const SharedLogOptions chosen_by = dirtiest.log->files().options();
+  const bool may_clean = co_await may_delete_by_settings(*dirtiest.log);
+  if (!may_clean || &*chosen_by != &dirtiest.log->options()) {
+    std::erase(in_progress_, dirtiest.log);
+    co_return may_clean;
+  }
   const auto report = co_await clean_log(environment_, dirtiest.log, options_, throttle_);
   std::erase(in_progress_, dirtiest.log);
   if (report) {

@@ -4,6 +4,7 @@
 #include <cairn/base/mutant.hpp>
 
 #include "cleaner_run.hpp"
+#include "log/current_settings.hpp"
 #include "log/lost_segment.hpp"
 
 namespace cairn::storage {
@@ -21,6 +22,8 @@ constexpr FileKind all_kinds[] = {FileKind::offset_index, FileKind::time_index,
 runtime::Task<Result<>> CleaningRun::swap_in(const Segments& group, CleanedSegment& cleaned) {
   // The names of the .cleaned files must be as durable as their bytes before any becomes .swap.
   CO_TRY(co_await environment_.disk.sync_directory(directory_));
+  if (!co_await may_delete_by_settings(*log_))
+    co_return fail(ErrorCode::operation_not_attempted, Cause::log_changed);
   PartitionLog::Condition unchanged = [this] { return check_unchanged(); };
   PartitionLog::Step rename = [&] { return rename_files(group, cleaned); };
   CO_TRY(co_await log_->replace_segments(group, cleaned.segment(), unchanged, rename));

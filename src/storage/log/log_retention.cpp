@@ -8,7 +8,9 @@
 #include <cairn/storage/log_tiers.hpp>
 #include <cairn/storage/partition_log.hpp>
 
+#include "current_settings.hpp"
 #include "segment.hpp"
+#include "segment_ends.hpp"
 
 namespace cairn::storage {
 
@@ -25,6 +27,8 @@ class PartitionLog::Retention {
 
   /// Returns the number of deleted segments.
   runtime::Task<Result<std::size_t>> run();
+  /// Takes the writer's turn itself, and releases it while it checks what a deletion rests on.
+  static runtime::Task<Result<std::size_t>> run_checked(PartitionLog& log);
 
  private:
   runtime::Task<Result<std::size_t>> retire_segments();
@@ -36,9 +40,43 @@ class PartitionLog::Retention {
   const SharedLogOptions options_;  // when the pass began
   const bool is_local_;             // the limits are local.retention.*
   const Offset verified_end_;
+  bool may_move_start_ = true;
+  /// Set if the pass would have moved the log start: the segments whose ends need a check first.
+  std::optional<LogFiles::Segments> postponed_;
 };
 
 namespace {
+
+/// A segment with corrupt, missing or removed batches awaits its repair until its successor expires
+/// too.
+runtime::Task<Result<std::int64_t>> age_of_segment(const PartitionLog& log, std::size_t index,
+                                                   std::int64_t kept_from) {
+  const LogFiles::Segments& segments = log.files().segments();
+  Segment& segment = *segments[index];
+  std::int64_t own = no_timestamp;
+  if (segment.size > 0) {
+    CO_TRY(own, co_await segment.age_timestamp(log.files().directory(), kept_from));
+    if (own >= kept_from || !has_unknown_age(log, segment) || MUTANT("SEG13")) co_return own;
+  }
+  if (index + 1 == segments.size()) co_return std::max(own, segment.created_ms);
+  CO_TRY(const std::int64_t later,
+         co_await segments[index + 1]->age_timestamp(log.files().directory(), kept_from));
+  co_return std::max(own, later);
+}
+
+/// The closed segments with unchecked ends on whose ages or sizes a deletion would rest.
+LogFiles::Segments unchecked_segments(const PartitionLog& log, const log::Retention& retention) {
+  const LogFiles::Segments& segments = log.files().segments();
+  if (MUTANT("SEG12")) return {};
+  const bool counts_sizes = log.options().retention.retention_bytes >= 0;
+  const std::size_t closed = segments.size() - 1;
+  const std::size_t end = counts_sizes ? closed : std::min(retention.segments, closed);
+  LogFiles::Segments unchecked;
+  for (std::size_t i = log.files().index_of(log.log_start()); i < end; ++i) {
+    if (segments[i]->damage.has_unchecked_end) unchecked.push_back(segments[i]);
+  }
+  return unchecked;
+}
 
 runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log) {
   constexpr std::int64_t unread = INT64_MAX;
@@ -48,30 +86,32 @@ runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log)
           ? log::RetentionLimits{tiering.local_retention_ms, tiering.local_retention_bytes}
           : log.options().retention;
   const std::int64_t now_ms = log.environment().retention_time_ms();
+  // Without uploads, a deletion moves the partition's start, so older remote records expire first.
+  const bool has_older_remote = tiering.is_enabled && tiering.is_copy_disabled &&
+                                log.earliest() < log.log_start() && !MUTANT("X10");
+  const bool by_policy = log.options().deletes_by_policy && !has_older_remote;
   std::vector<log::SegmentAge> ages;
   for (const auto& segment : log.files().segments()) {
-    // An empty segment that stands for missing ones awaits its repair until its successor expires.
+    const std::uint64_t doubtful = std::min(segment->damage.doubtful_bytes, segment->size);
     const bool has_age =
         segment->size > 0 || (log.damage().range_at(segment->base_offset) && !MUTANT("X8"));
     ages.push_back({.base_offset = segment->base_offset,
-                    .size = static_cast<std::int64_t>(segment->size),
+                    .size = static_cast<std::int64_t>(segment->size - doubtful),
                     .largest_timestamp = has_age ? unread : no_timestamp});
   }
   const auto judge = [&] {
     return log::segments_to_delete(ages, log.log_start(), log.log_end(), log.high_watermark(),
-                                   limits, now_ms, log.options().deletes_by_policy);
+                                   limits, now_ms, by_policy);
   };
   log::Retention retention = judge();
   // After startup the segments' ages must be read from disk, which delays appends. So, as in Kafka,
   // none is read beyond the first segment that is retained.
-  const bool by_age = limits.retention_ms >= 0 && log.options().deletes_by_policy;
+  const bool by_age = limits.retention_ms >= 0 && by_policy;
   for (std::size_t next = retention.segments;
        by_age && next < ages.size() && ages[next].largest_timestamp == unread;
        next = retention.segments) {
     const std::int64_t kept_from = now_ms - limits.retention_ms;
-    const std::size_t dated = ages[next].size > 0 ? next : std::min(next + 1, ages.size() - 1);
-    CO_TRY(const std::int64_t timestamp, co_await log.files().segments()[dated]->age_timestamp(
-                                             log.files().directory(), kept_from));
+    CO_TRY(const std::int64_t timestamp, co_await age_of_segment(log, next, kept_from));
     ages[next].largest_timestamp = std::min(timestamp, unread - 1);
     if (tiering.copies() && timestamp > log.environment().now_ms()) {
       // A future timestamp would keep an uploaded segment on the disk. It ages from its roll.
@@ -100,9 +140,7 @@ runtime::Task<Result<>> PartitionLog::advance_log_start(Offset offset) {
 }
 
 runtime::Task<Result<std::size_t>> PartitionLog::delete_old_segments() {
-  const auto turn = co_await writer_.begin();
-  Retention retention(*this, Offset(0));
-  co_return co_await retention.run();
+  return Retention::run_checked(*this);
 }
 
 runtime::Task<Result<Offset>> PartitionLog::Tiers::expired_end() {
@@ -127,8 +165,36 @@ runtime::Task<Result<std::size_t>> PartitionLog::Retention::run() {
   co_return log_.poison(count.error(), "retention");
 }
 
+runtime::Task<Result<std::size_t>> PartitionLog::Retention::run_checked(PartitionLog& log) {
+  for (bool is_confirmed = false;; is_confirmed = true) {
+    LogFiles::Segments unchecked;
+    {
+      const auto turn = co_await log.writer_.begin();
+      Retention pass(log, Offset(0));
+      pass.may_move_start_ = is_confirmed;
+      const Result<std::size_t> count = co_await pass.run();
+      if (!pass.postponed_) co_return count;
+      unchecked = *std::move(pass.postponed_);
+    }
+    for (const auto& segment : unchecked) {
+      const Result<> checked = co_await check_segment_end(log, segment);
+      if (checked) continue;
+      if (checked.error().code == ErrorCode::offset_not_available) co_return std::size_t{0};
+      CO_TRY(log.usable());
+      co_return log.poison(checked.error(), "retention");
+    }
+    if (!co_await may_delete_by_settings(log)) co_return std::size_t{0};
+  }
+}
+
 runtime::Task<Result<std::size_t>> PartitionLog::Retention::retire_segments() {
   CO_TRY(log::Retention retention, co_await due_for_retention(log_));
+  // A local limit deletes only segments whose remote copies are verified.
+  if (!is_local_ && retention.log_start > log_.log_start()) {
+    LogFiles::Segments unchecked = unchecked_segments(log_, retention);
+    if (!unchecked.empty() || !may_move_start_) postponed_ = std::move(unchecked);
+    if (postponed_) co_return std::size_t{0};
+  }
   if (retention.roll_active) {
     const Result<> rolled = co_await log_.roll_active(log_.log_end_);
     if (!rolled) {

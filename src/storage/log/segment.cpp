@@ -463,8 +463,9 @@ runtime::Task<Result<std::int64_t>> Segment::age_timestamp(const std::string& di
   CO_TRY(co_await find_indexed_timestamp(directory));
   if (max_timestamp.timestamp < enough) {
     const bool had_indexes = has_indexes();
-    if (enough < std::numeric_limits<std::int64_t>::max()) {
+    if (enough < std::numeric_limits<std::int64_t>::max() && !damage.is_age_confirmed) {
       CO_TRY(co_await confirm_largest_timestamp(environment_, *this, directory));
+      damage.is_age_confirmed = rolled;
     }
     CO_TRY(co_await look_behind_time_index(directory));
     if (!had_indexes && rolled) drop_written_indexes();

@@ -57,6 +57,9 @@ struct SegmentDamage {
   const char* kept_as = nullptr;
   /// The partition had no other replica when the segment was loaded, so no repair can be awaited.
   bool was_only_copy = false;
+  bool is_age_confirmed = false;     // a batch has shown the time index's last timestamp
+  bool has_unchecked_end = false;    // see segment_ends.hpp
+  std::uint64_t doubtful_bytes = 0;  // at its end; they do not count for retention.bytes
 };
 
 class Segment {
@@ -124,6 +127,8 @@ class Segment {
   /// `enough` is compared with its batch.
   runtime::Task<Result<std::int64_t>> age_timestamp(
       const std::string& directory, std::int64_t enough = std::numeric_limits<std::int64_t>::max());
+  /// Fails if the offset index has no valid last entry.
+  runtime::Task<Result<std::uint64_t>> last_indexed_position(std::string directory);
   /// The first batch's timestamp, for the roll by time; nothing while empty.
   runtime::Task<Result<std::optional<std::int64_t>>> first_batch_timestamp(
       const std::string& directory);
@@ -166,7 +171,6 @@ class Segment {
   runtime::Task<Result<>> find_indexed_timestamp(const std::string& directory);
   runtime::Task<Result<log::TimestampOffset>> last_indexed_time(std::string directory);
   runtime::Task<Result<>> look_behind_time_index(const std::string& directory);
-  runtime::Task<Result<std::uint64_t>> last_indexed_position(std::string directory);
   runtime::Task<Result<>> raise_max_timestamp(const std::string& directory, std::uint64_t from);
   runtime::Task<Result<>> copy_to(const std::string& directory, std::string target);
   runtime::Task<Result<>> spill_aborted(const std::string& directory);

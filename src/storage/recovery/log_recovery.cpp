@@ -286,7 +286,7 @@ runtime::Task<Result<>> LogRecovery::read_segments() {
       segment->created_ms = to_timestamp(status.modified);
       segment->jitter_ms = log::roll_jitter(request_.options->roll, environment_.random());
       segment->entry_synced = request_.clean_shutdown;
-      segment->rolled = true;
+      segment->rolled = segment->damage.has_unchecked_end = true;
       segment->damage.was_only_copy =
           request_.only_copy && request_.partition.topic != log::metadata_topic_name;
       segment->has_transaction_index = has_file(file->offset, FileKind::transaction_index);

@@ -6,7 +6,7 @@ import pytest
 
 from disk_cluster import TOPIC, DiskCluster, DiskNode, disk_cluster
 from replica_placement import STABLE_LEADERS
-from waiting import wait_for_records
+from waiting import wait_for_records, wait_until
 from wire import record_batch
 
 pytestmark = pytest.mark.seconds(15)
@@ -14,11 +14,11 @@ pytestmark = pytest.mark.seconds(15)
 VALUES = [f"value-{number}" for number in range(30)]
 
 
-def fill(cluster: DiskCluster, policy: str) -> DiskNode:
+def fill(cluster: DiskCluster, policy: str, **settings) -> DiskNode:
     """Writes several segments of distinct keys, and returns the preferred leader."""
     victim = cluster.plain_broker()
     cluster.create(places=[[node.id for node in (victim, *cluster.others(victim))]],
-                   segment_index_bytes=40, index_interval_bytes=1, cleanup_policy=policy, min_compaction_lag_ms=3_600_000)
+                   segment_index_bytes=40, index_interval_bytes=1, cleanup_policy=policy, min_compaction_lag_ms=3_600_000, **settings)
     cluster.write([record_batch([value.encode()], keys=[value.encode()]) for value in VALUES])
     wait_for_records(lambda: len(victim.batches()) == len(VALUES), "the replication")
     assert len(victim.segments()) > 3
@@ -71,3 +71,25 @@ def test_the_scrub_finds_a_segment_that_was_removed_from_a_running_broker(policy
         victim = fill(cluster, policy)
         remove(victim.segments()[1])
         expect_repair(cluster, victim)
+
+
+def inflate(segment: Path) -> None:
+    with segment.open("r+b") as file:
+        file.truncate(4 << 20)
+
+
+@pytest.mark.parametrize("corrupt", [empty, inflate])
+def test_one_wrong_file_size_expires_no_records(corrupt) -> None:
+    with disk_cluster(log_retention_check_interval_ms=100, log_initial_task_delay_ms=0, **STABLE_LEADERS) as cluster:
+        victim = fill(cluster, "delete", retention_bytes=1 << 20)
+        cluster.cli("topic", "create", "expiring", "--assign", victim.id, "-c", "retention.ms=1")
+        victim.stop()
+        corrupt(victim.segments()[0])
+        victim.start()
+        for passes in (1, 2):  # the second deletion shows that a whole pass of retention has ended
+            cluster.cli("produce", "expiring", stdin="one\n")
+            wait_until(lambda passes=passes: victim.log.read_text().count("segments: partition=expiring-0") >= passes, "retention")
+        if corrupt is empty:
+            expect_repair(cluster, victim)
+        cluster.elect_preferred_leaders()
+        assert cluster.cli("consume", TOPIC, "--exit").split() == VALUES

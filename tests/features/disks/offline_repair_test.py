@@ -40,7 +40,8 @@ def await_no_markers(cluster: DiskCluster) -> None:
     wait_until(lambda: not any(list(node.root.glob("*/*.removed")) for node in cluster.nodes), "the end of the comparisons")
 
 
-@pytest.mark.parametrize("settings", [{}, {"cleanup_policy": "compact"}, {"min_insync_replicas": 3}], ids=["plain", "compacted", "min ISR 3"])
+@pytest.mark.parametrize("settings", [{}, {"cleanup_policy": "compact"}, {"min_insync_replicas": 3}],
+                         ids=["plain", "compacted", "min ISR 3"])
 def test_a_repaired_replica_is_rebuilt_before_it_joins_the_isr(settings: dict[str, object]) -> None:
     with disk_cluster(**STABLE_LEADERS) as cluster:
         write(cluster, **settings)

@@ -45,7 +45,7 @@ TEST(Idle, segments_tell_retention_their_age_without_their_indexes) {
   stage.options.retention.retention_ms = now - 1'500;  // the second segment is young enough
   stage.log()->configure(stage.options);
   EXPECT_EQ(*stage.run(stage.log()->delete_old_segments()), 1u);
-  EXPECT_EQ(reads.take(), 1) << "of the one that goes: its end is looked at first";
+  EXPECT_EQ(reads.take(), 2) << "of the one that goes: for its age, and for its last batches";
   EXPECT_FALSE(stage.log()->spill_due());
 }
 

@@ -34,6 +34,23 @@ TEST(TieredLog, deletes_only_uploaded_segments_and_keeps_its_log_start) {
   EXPECT_EQ(stage.log()->epochs().epoch_of(Offset(0)), Epoch(0));
 }
 
+TEST(TieredLog, without_uploads_expires_local_segments_only_after_the_remote_ones_X10) {
+  Stage stage;
+  open_tiered(stage);
+  for (int i = 0; i < 14; ++i)
+    ASSERT_TRUE(stage.append(make_batch({.records = 1, .value_size = 900})));
+  stage.log()->set_high_watermark(Offset(14));
+  PartitionLog::Tiers tiers(*stage.log());
+  ASSERT_EQ(stage.run(tiers.delete_verified(Offset(4), stage.log()->generation())), 1U);
+  stage.options.tiering.is_copy_disabled = true;
+  stage.options.retention.retention_bytes = 1;
+  stage.log()->configure(stage.options);
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()), 0U);
+  EXPECT_EQ(stage.log()->earliest(), Offset(0));
+  ASSERT_TRUE(stage.run(stage.log()->advance_log_start(Offset(4))));
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()), 3U);
+}
+
 TEST(TieredLog, keeps_its_segments_if_it_becomes_tiered_during_a_retention_pass) {
   Stage stage;
   stage.options.roll.segment_bytes = 4'000;

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// Checks the end of a segment that was loaded from disk, before retention relies on its age or
+// size. Other replicas follow a leader's log start offset, so one wrong file would delete their
+// records too. Invariant: a segment that fails the check is verified whole. Stateless.
+#pragma once
+
+#include <cairn/storage/partition_log.hpp>
+
+namespace cairn::storage {
+
+/// Reads only the last batches of an intact segment, and runs beside the writer.
+/// offset_not_available: the segment changed meanwhile.
+runtime::Task<Result<>> check_segment_end(PartitionLog& log, std::shared_ptr<Segment> segment);
+
+/// Whether the segment's timestamps may omit some records of its offsets.
+bool has_unknown_age(const PartitionLog& log, const Segment& segment);
+
+}  // namespace cairn::storage
