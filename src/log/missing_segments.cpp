@@ -60,8 +60,9 @@ std::optional<Offset> missing_start(const StartEvidence& found) {
   const Offset recorded = std::max(found.checkpointed, *found.first_epoch);
   if (recorded >= found.first_base) return std::nullopt;
   if (has_orphan) return std::min(recorded, *found.orphan);
-  // Kafka and earlier releases rename the segments before they save the leader epochs.
-  const auto deleted = found.deleted.lower_bound(recorded);
+  // A full disk, Kafka and earlier releases save the leader epochs only after the renames.
+  auto deleted = found.deleted.lower_bound(recorded);
+  if (recorded == found.inner_start && deleted != found.deleted.begin()) --deleted;
   if (deleted != found.deleted.end() && *deleted < found.first_base) return std::nullopt;
   return recorded;
 }

@@ -72,6 +72,8 @@ cairn_simulate_kind(twins 8 --twice 2)
 # A follower joins a leader whose local retention deletes a segment every second.
 cairn_short_simulation(tiering_follower --kind tiering --first 2301 --seeds 1 --seconds 8 --twice 0)
 cairn_short_simulation(storage --kind storage --seeds 60)
+# Retention on a full disk deletes the segment that holds the log start, and a crash follows.
+cairn_short_simulation(storage_full_retention --kind storage --first 321 --seeds 1)
 # 4461: a roll beside a flush, after a refused append. 4468: a flush beside a truncation whose sync fails.
 cairn_short_simulation(storage_races --kind storage --first 4461 --seeds 8)
 cairn_find_mutants(mutants J1,J6,J7,J10,L27,L28,L29,L32)

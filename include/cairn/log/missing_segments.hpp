@@ -39,6 +39,7 @@ struct StartEvidence {
   std::optional<Offset> orphan = {};       // the lowest index file without a segment
   std::set<Offset> deleted = {};           // segments that were renamed to .deleted
   bool clean_shutdown = false;
+  Offset inner_start = no_offset;  // the last log start offset that lay inside a segment
 };
 
 /// The offset from which the first segments are missing. Nothing if their deletion was recorded.

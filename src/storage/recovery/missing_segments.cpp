@@ -7,6 +7,7 @@
 #include <cairn/base/mutant.hpp>
 
 #include "log/lost_segment.hpp"
+#include "log/saved_start.hpp"
 #include "log/segment_walk.hpp"
 #include "recovery_checks.hpp"
 
@@ -33,13 +34,18 @@ runtime::Task<Result<>> MissingSegments::find(const log::EpochCache& saved,
       CO_TRY(co_await find_after(segments[i - 1], segments[i]->base_offset));
     }
   }
+  Offset inner_start = no_offset;
+  if (!retired.empty()) {
+    CO_TRY(inner_start, co_await read_saved_start(environment_.disk, files_));
+  }
   const std::optional<Offset> first = log::missing_start(
       {.first_base = files_.first_base(),
        .checkpointed = request_.log_start,
        .first_epoch = saved.earliest().transform([](const auto& one) { return one.start_offset; }),
        .orphan = orphan,
        .deleted = retired,
-       .clean_shutdown = request_.clean_shutdown});
+       .clean_shutdown = request_.clean_shutdown,
+       .inner_start = inner_start});
   // The local start of a tiered log does not become the partition's log start offset.
   if (first && !request_.options->tiering.is_enabled && !MUTANT("X5")) {
     CO_TRY(co_await add_placeholder(*first));

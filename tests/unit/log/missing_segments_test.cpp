@@ -42,6 +42,10 @@ TEST(MissingStart, is_nothing_if_the_deletion_was_recorded) {
       missing_start({.first_base = first, .checkpointed = first, .first_epoch = Offset(0)}));
   EXPECT_FALSE(
       missing_start({.first_base = first, .first_epoch = Offset(0), .deleted = {Offset(10)}}));
+  EXPECT_FALSE(missing_start({.first_base = first,
+                              .first_epoch = Offset(12),
+                              .deleted = {Offset(10)},
+                              .inner_start = Offset(12)}));
 }
 
 TEST(MissingStart, follows_the_index_files_without_leader_epochs) {
