@@ -381,6 +381,7 @@ class ClusterRun {
     wait_until_idle();
     const auto nodes = static_cast<std::size_t>(plan_.size());
     const std::size_t fetchers = plan_.settings.contains("num.replica.fetchers") ? 2 : 1;
+    const std::size_t for_clocks = 2 * (nodes - 1);  // each broker reads the others' clocks
     std::size_t shards = 1;  // the most of any node, since each shard of a peer connects
     for (int id = 1; id <= plan_.size(); ++id) {
       shards = std::max(shards, static_cast<std::size_t>(cluster_.node(id).data_shards()));
@@ -391,7 +392,7 @@ class ClusterRun {
       const std::size_t timers = world_.process(host)->timer_count();
       const std::size_t connections = world_.fabric().connections_of(host);
       if (files <= 3 * segments_of(id) + 10 && timers <= (10 * nodes + 20) * shards &&
-          connections <= 2 * (1 + fetchers) * nodes * shards) {
+          connections <= 2 * (1 + fetchers) * nodes * shards + for_clocks) {
         continue;
       }
       probe_.violations().push_back(
