@@ -28,7 +28,7 @@ endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Test")  # the contributor's build: compile time counts most
   set(CAIRN_HOT base record log)
 endif()
-set(CAIRN_EDGE config status setup archive diagnosis survey registry http console server cli)
+set(CAIRN_EDGE config status setup backup_client diagnosis survey registry http console server cli)
 string(JOIN " " CAIRN_LESS_INLINING SHELL: ${CAIRN_LOW_THRESHOLD})
 set(CAIRN_LESS_OPTIMISED $<$<CONFIG:Release>:-O1>)
 

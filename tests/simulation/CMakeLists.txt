@@ -23,7 +23,7 @@ add_executable(cairn_simulate simulate.cpp run.cpp plan.cpp node.cpp nemesis.cpp
   stored_segments.cpp read_back.cpp cluster_copy.cpp operator_incidents.cpp
   twin_run.cpp twin_plan.cpp twin_clients.cpp backup_scene.cpp backup_clients.cpp backup_checkers.cpp
   stop_trial.cpp)
-target_link_libraries(cairn_simulate PRIVATE cairn_world cairn_archive cairn_server cairn_client cairn_runtime_asio GTest::gtest)
+target_link_libraries(cairn_simulate PRIVATE cairn_world cairn_backup_client cairn_server cairn_client cairn_runtime_asio GTest::gtest)
 target_include_directories(cairn_simulate PRIVATE ${PROJECT_SOURCE_DIR})
 cairn_precompile(cairn_simulate ON)
 cairn_unite(cairn_simulate 8)

@@ -22,7 +22,7 @@ client::ClientOptions backup_client_options(std::vector<runtime::Endpoint> broke
 config::RemoteStorageConfig backup_location() {
   auto settings = SimBucket::settings();
   config::RemoteStorageConfig location =
-      archive::parse_location(settings["cairn.remote.storage.url"], "").value();
+      backup_client::parse_location(settings["cairn.remote.storage.url"], "").value();
   auto& s3 = std::get<config::S3Location>(location.location);
   s3.access_key_id = settings["cairn.remote.storage.access.key.id"];
   s3.secret_access_key = settings["cairn.remote.storage.secret.access.key"];
@@ -36,31 +36,33 @@ BackupProcess::BackupProcess(world::Process& process, SimBucket& bucket,
     : process_(process),
       options_(backup_client_options(std::move(brokers))),
       http_(bucket.client(process.clock())),
-      archive_(backup_location(), {process.shard(), process.disk(), *http_}),
+      repository_(backup_location(), {process.shard(), process.disk(), *http_}),
       clients_(process.shard(), process.network(), options_) {}
 
-Task<> BackupProcess::write(archive::WriterOptions options) {
+Task<> BackupProcess::write(backup_client::WriterOptions options) {
   options.on_problem = [](const std::string& problem) { logging::debug("backup: {}", problem); };
   options.on_point = [](const backup::Point& point) {
     logging::debug("backup: point {} is {}", point.header.number, to_string(point.header.kind));
   };
-  outcome_ = co_await archive::write_backup(archive_, clients_, std::move(options), never_);
+  outcome_ =
+      co_await backup_client::write_backup(repository_, clients_, std::move(options), never_);
 }
 
-Task<> BackupProcess::prune(archive::PruneOptions options) {
-  Result<> result = co_await archive_.open_history("");
+Task<> BackupProcess::prune(backup_client::PruneOptions options) {
+  Result<> result = co_await repository_.open_history("");
   if (result) {
-    const auto pruned = co_await archive::prune(archive_, std::move(options));
+    const auto pruned = co_await backup_client::prune(repository_, std::move(options));
     if (!pruned) result = std::unexpected(pruned.error());
   }
   outcome_ = result;
 }
 
 Task<> BackupProcess::restore(backup::RestoreRequest request) {
-  Result<> result = co_await archive_.open_history("");
-  archive::RestoreOptions options{.request = std::move(request)};
+  Result<> result = co_await repository_.open_history("");
+  backup_client::RestoreOptions options{.request = std::move(request)};
   if (result)
-    result = co_await archive::restore(archive_, clients_, std::move(options), restoration_);
+    result =
+        co_await backup_client::restore(repository_, clients_, std::move(options), restoration_);
   logging::debug("restore: {}", result ? "done" : result.error().message());
   outcome_ = result;
 }

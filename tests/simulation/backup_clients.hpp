@@ -4,8 +4,8 @@
 // Owner: BackupScene, which outlives them.
 #pragma once
 
-#include <cairn/archive/restore.hpp>
-#include <cairn/archive/writer.hpp>
+#include <cairn/backup_client/restore.hpp>
+#include <cairn/backup_client/writer.hpp>
 #include <cairn/client/consumer.hpp>
 #include <cairn/client/producer.hpp>
 
@@ -19,8 +19,8 @@ class BackupProcess {
  public:
   BackupProcess(world::Process& process, SimBucket& bucket, std::vector<runtime::Endpoint> brokers);
 
-  runtime::Task<> write(archive::WriterOptions options);
-  runtime::Task<> prune(archive::PruneOptions options);
+  runtime::Task<> write(backup_client::WriterOptions options);
+  runtime::Task<> prune(backup_client::PruneOptions options);
   runtime::Task<> restore(backup::RestoreRequest request);
   runtime::Task<> produce_plainly(PlainLedger& ledger, std::int16_t replicas);
   /// Reads the topic `name` as if it were `source`, with the offsets of the groups in `into`.
@@ -36,12 +36,12 @@ class BackupProcess {
   world::Process& process_;
   client::ClientOptions options_;
   std::unique_ptr<runtime::HttpClient> http_;
-  archive::Archive archive_;
-  archive::Clients clients_;
+  backup_client::Repository repository_;
+  backup_client::Clients clients_;
   runtime::Latch never_;
   std::unique_ptr<client::Producer> producer_;
   std::unique_ptr<client::Consumer> consumer_;
-  archive::Restoration restoration_;
+  backup_client::Restoration restoration_;
   std::optional<Result<>> outcome_;
   bool may_trim_ = true;
 };

@@ -59,7 +59,7 @@ bool BackupScene::runs(const std::string& host) const {
 
 void BackupScene::start_writer(const std::string& host) {
   Random& random = world_.random();
-  const archive::WriterOptions options{
+  const backup_client::WriterOptions options{
       .interval = std::chrono::milliseconds(random.between(100, 1'000)),
       .compacted_age = random.chance(0.5) ? Duration(3s) : Duration(1h),
       .pack_bytes = static_cast<std::size_t>(random.between(200, 20'000))};
@@ -71,7 +71,7 @@ void BackupScene::tend_pruner() {
   Random& random = world_.random();
   if (runs("prune")) strike("prune");
   if (!prunes_ || runs("prune") || random.chance(0.5)) return;
-  const archive::PruneOptions options{
+  const backup_client::PruneOptions options{
       .window = std::chrono::seconds(random.between(0, 5)),
       .erasure = random.chance(0.5) ? backup::Erasure::all : backup::Erasure::when_half_unused};
   BackupProcess& pruner = start("prune");

@@ -18,10 +18,10 @@ from includes import includes
 # In order: a module may include only itself and modules above it (docs/internals/ARCHITECTURE.md).
 MODULES = ["base", "protocol", "record", "log", "config", "status", "balance", "raft", "metadata", "replication", "machine",
            "group", "share", "transaction", "security", "tiering", "schema", "backup", "runtime", "storage", "transport", "remote",
-           "registry", "setup", "client", "archive", "diagnosis", "survey", "controller", "partition", "coordinator", "broker", "http",
-           "console", "server", "cli"]
+           "registry", "setup", "client", "backup_client", "diagnosis", "survey", "controller", "partition", "coordinator", "broker",
+           "http", "console", "server", "cli"]
 PURE = {*MODULES[:MODULES.index("runtime")], "diagnosis"}  # diagnosis takes only value types from client
-CLIENT_SIDE = {"client", "archive", "diagnosis", "survey"}
+CLIENT_SIDE = {"client", "backup_client", "diagnosis", "survey"}
 # Modules that stand beside their predecessors rather than on them.
 NOT_ON = {"cli": {"controller", "partition", "coordinator", "broker", "http", "console", "server"},
           "controller": CLIENT_SIDE, "partition": CLIENT_SIDE | {"controller"},

@@ -23,7 +23,7 @@ void add_location(CLI::App& command, BackupLocation& location) {
   command.add_option("url", location.url, "The backup: s3://BUCKET/PREFIX, or a folder")
       ->required()
       ->check([](const std::string& url) -> std::string {
-        const auto parsed = archive::parse_location(url, "");
+        const auto parsed = backup_client::parse_location(url, "");
         return parsed ? "" : parsed.error().message();
       });
   command.add_flag("--instance-metadata", location.uses_instance_metadata,
@@ -73,15 +73,15 @@ Duration backup_span(const std::string& text) {
   return std::min(std::chrono::milliseconds(parse_span(text).value_or(0)), longest);
 }
 
-Result<std::unique_ptr<archive::Archive>> open_archive(Session& session,
-                                                       const BackupLocation& location) {
+Result<std::unique_ptr<backup_client::Repository>> open_repository(Session& session,
+                                                                   const BackupLocation& location) {
   if (session.http == nullptr) return invalid("backups are not supported in this environment");
   const remote::RemoteSeams seams{session.shard,
                                   session.disk,
                                   *session.http,
                                   {session.environment.begin(), session.environment.end()}};
   TRY(config::RemoteStorageConfig store,
-      archive::parse_location(location.url, session.processes.absolute(".")));
+      backup_client::parse_location(location.url, session.processes.absolute(".")));
   if (auto* s3 = std::get_if<config::S3Location>(&store.location))
     s3->uses_instance_metadata = location.uses_instance_metadata;
   std::optional<WallTime> as_of;
@@ -90,19 +90,19 @@ Result<std::unique_ptr<archive::Archive>> open_archive(Session& session,
         parse_backup_time(location.store_time, session.shard.clock().wall()));
     as_of = from_timestamp(time);
   }
-  return std::make_unique<archive::Archive>(std::move(store), seams, as_of);
+  return std::make_unique<backup_client::Repository>(std::move(store), seams, as_of);
 }
 
-runtime::Task<Result<std::unique_ptr<archive::Archive>>> open_backup(Session& session,
-                                                                     BackupLocation location) {
-  CO_TRY(std::unique_ptr<archive::Archive> archive, open_archive(session, location));
-  CO_TRY(co_await archive->open_history(location.cluster));
-  co_return archive;
+runtime::Task<Result<std::unique_ptr<backup_client::Repository>>> open_backup(
+    Session& session, BackupLocation location) {
+  CO_TRY(std::unique_ptr<backup_client::Repository> repository, open_repository(session, location));
+  CO_TRY(co_await repository->open_history(location.cluster));
+  co_return repository;
 }
 
 runtime::Task<Result<>> check_folder_owner(Session& session, BackupLocation location) {
   CO_TRY(const config::RemoteStorageConfig store,
-         archive::parse_location(location.url, session.processes.absolute(".")));
+         backup_client::parse_location(location.url, session.processes.absolute(".")));
   const auto* folder = std::get_if<config::FolderLocation>(&store.location);
   if (folder == nullptr || session.processes.owns(folder->path + "/clusters")) co_return Result<>();
   // Some network file systems give every file the same owner, which only a new file shows.
@@ -127,7 +127,7 @@ int report_backup(const Session& session, std::string_view doing, const Error& e
   const bool has_code = error.code != ErrorCode::invalid_config && error.detail.empty();
   fmt::print(stderr, "cairn: failed to {}: {}{}", doing,
              has_code ? to_string(error.code) + ": " : "", text);
-  if (archive::is_damage(error)) {
+  if (backup_client::is_damage(error)) {
     fmt::print(stderr, "  `cairn backup verify --read` names the last point that is complete.\n");
   }
   return 1;
@@ -160,7 +160,7 @@ std::string point_words(const backup::LastSeen& point, WallTime now) {
                      human_duration(std::chrono::milliseconds(age_ms)));
 }
 
-archive::OnProgress progress_bar(Session& session, Progress& progress, std::string what) {
+backup_client::OnProgress progress_bar(Session& session, Progress& progress, std::string what) {
   return [&session, &progress, what = std::move(what)](std::uint64_t done, std::uint64_t total) {
     constexpr std::uint64_t width = 30;
     const Instant now = session.shard.clock().now();

@@ -3,8 +3,8 @@
 // share: the backup's location. Owner: declare().
 #pragma once
 
-#include <cairn/archive/archive.hpp>
-#include <cairn/archive/upkeep.hpp>
+#include <cairn/backup_client/repository.hpp>
+#include <cairn/backup_client/upkeep.hpp>
 
 #include "core/output.hpp"
 #include "core/program.hpp"
@@ -38,11 +38,11 @@ Result<std::int64_t> parse_backup_time(std::string_view text, WallTime now);
 /// REQUIRES: check_backup_span() accepts it.
 Duration backup_span(const std::string& text);
 
-Result<std::unique_ptr<archive::Archive>> open_archive(Session& session,
-                                                       const BackupLocation& location);
+Result<std::unique_ptr<backup_client::Repository>> open_repository(Session& session,
+                                                                   const BackupLocation& location);
 /// The same with the history of one cluster open.
-runtime::Task<Result<std::unique_ptr<archive::Archive>>> open_backup(Session& session,
-                                                                     BackupLocation location);
+runtime::Task<Result<std::unique_ptr<backup_client::Repository>>> open_backup(
+    Session& session, BackupLocation location);
 /// Fails if this user would write files into a folder whose writer could not read them.
 runtime::Task<Result<>> check_folder_owner(Session& session, BackupLocation location);
 /// One message with the cause and the remedy; returns 1.
@@ -54,6 +54,6 @@ void write_point(Json& json, std::string_view name, const backup::LastSeen& poin
 /// "point 7 of 2027-01-31 12:00:00 UTC (42 s ago)".
 std::string point_words(const backup::LastSeen& point, WallTime now);
 /// Shows a bar on the terminal.
-archive::OnProgress progress_bar(Session& session, Progress& progress, std::string what);
+backup_client::OnProgress progress_bar(Session& session, Progress& progress, std::string what);
 
 }  // namespace cairn::cli

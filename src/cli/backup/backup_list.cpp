@@ -21,17 +21,18 @@ struct ListedHistory {
   std::vector<backup::PointHeader> headers = {};  // only with --points
 };
 
-runtime::Task<Result<ListedHistory>> read_history(archive::Archive& archive, bool with_points) {
+runtime::Task<Result<ListedHistory>> read_history(backup_client::Repository& repository,
+                                                  bool with_points) {
   constexpr std::size_t points_at_once = 256;
-  const archive::Archive::Points& points = archive.points();
+  const backup_client::Repository::Points& points = repository.points();
   ListedHistory history;
-  CO_TRY(history.newest, co_await archive.load_newest_intact());
+  CO_TRY(history.newest, co_await repository.load_newest_intact());
   history.points = std::ssize(points);
   history.is_newest_damaged =
       points.empty() || history.newest.header.number != points.rbegin()->first;
   std::erase_if(history.newest.state.deleted_topics,
                 [&](const auto& row) { return !points.contains(row.second.point); });
-  CO_TRY(const auto packs, co_await archive.list_packs());
+  CO_TRY(const auto packs, co_await repository.list_packs());
   for (const backup::ListedPack& pack : packs) history.bytes += pack.bytes;
   std::vector<std::uint64_t> numbers;
   for (const auto& [number, object] : points) {
@@ -40,10 +41,11 @@ runtime::Task<Result<ListedHistory>> read_history(archive::Archive& archive, boo
   }
   for (std::span<const std::uint64_t> left = numbers; !left.empty();) {
     const auto read =
-        co_await archive.read_points(left.first(std::min(left.size(), points_at_once)));
+        co_await repository.read_points(left.first(std::min(left.size(), points_at_once)));
     left = left.subspan(read.size());
     for (const Result<backup::StoredPoint>& point : read) {
-      if (!point && !archive::is_damage(point.error())) co_return std::unexpected(point.error());
+      if (!point && !backup_client::is_damage(point.error()))
+        co_return std::unexpected(point.error());
       history.lacks_points |= !point;
       if (point && history.oldest.point == 0)
         history.oldest = {point->header.number, point->header.time};
@@ -54,12 +56,12 @@ runtime::Task<Result<ListedHistory>> read_history(archive::Archive& archive, boo
 }
 
 /// A concurrent `prune` may delete points between their listing and their download.
-runtime::Task<Result<ListedHistory>> read_current_history(archive::Archive& archive,
+runtime::Task<Result<ListedHistory>> read_current_history(backup_client::Repository& repository,
                                                           bool with_points) {
   for (;;) {
-    CO_TRY(ListedHistory history, co_await read_history(archive, with_points));
+    CO_TRY(ListedHistory history, co_await read_history(repository, with_points));
     if (!history.lacks_points) co_return history;
-    CO_TRY(const bool have_changed, co_await archive.have_points_changed(archive.points()));
+    CO_TRY(const bool have_changed, co_await repository.have_points_changed(repository.points()));
     if (!have_changed) co_return history;
   }
 }
@@ -145,18 +147,18 @@ void write_history(Json& json, const std::string& cluster, const ListedHistory& 
 }
 
 runtime::Task<int> list_backup(Session& session, Globals globals, BackupListArguments arguments) {
-  const auto archive = open_archive(session, arguments.location);
-  if (!archive) co_return report_backup(session, "open the backup", archive.error());
-  Result<std::vector<std::string>> clusters = co_await (*archive)->clusters();
+  const auto repository = open_repository(session, arguments.location);
+  if (!repository) co_return report_backup(session, "open the backup", repository.error());
+  Result<std::vector<std::string>> clusters = co_await (*repository)->clusters();
   if (!clusters) co_return report_backup(session, "list the backup", clusters.error());
   if (!arguments.location.cluster.empty()) clusters->assign(1, arguments.location.cluster);
   Json json;
   json.begin_array();
   int code = 0;
   for (const std::string& cluster : *clusters) {
-    const Result<> opened = co_await (*archive)->open_history(cluster);
+    const Result<> opened = co_await (*repository)->open_history(cluster);
     Result<ListedHistory> history = ListedHistory();
-    if (opened) history = co_await read_current_history(**archive, arguments.points);
+    if (opened) history = co_await read_current_history(**repository, arguments.points);
     if (!opened || !history) {
       code = report_backup(session, "list the backup", opened ? history.error() : opened.error());
     } else if (globals.json) {

@@ -2,7 +2,7 @@
 // cairn backup run: copies the cluster, and writes restore points.
 #include <algorithm>
 
-#include <cairn/archive/writer.hpp>
+#include <cairn/backup_client/writer.hpp>
 #include <cairn/setup/private_tmp.hpp>
 
 #include "backup_commands.hpp"
@@ -80,22 +80,22 @@ class BackupRunPrinter {
 };
 
 Result<> check_backup_is_kept(Session& session, const BackupLocation& location) {
-  const auto store = archive::parse_location(location.url, session.processes.absolute("."));
+  const auto store = backup_client::parse_location(location.url, session.processes.absolute("."));
   const auto* folder = store ? std::get_if<config::FolderLocation>(&store->location) : nullptr;
   if (folder == nullptr) return {};
   return setup::check_outside_private_tmp(folder->path, runtime::asio::locate_file);
 }
 
 runtime::Task<int> run_backup(Session& session, Globals globals, BackupRunArguments arguments,
-                              archive::Clients& source) {
+                              backup_client::Clients& source) {
   if (const Result<> kept = check_backup_is_kept(session, arguments.location); !kept)
     co_return refuse(kept.error().message());
-  const auto archive = open_archive(session, arguments.location);
-  if (!archive) co_return report_backup(session, "open the backup", archive.error());
+  const auto repository = open_repository(session, arguments.location);
+  if (!repository) co_return report_backup(session, "open the backup", repository.error());
   const Result<> is_own = co_await check_folder_owner(session, arguments.location);
   if (!is_own) co_return report_backup(session, "open the backup", is_own.error());
   BackupRunPrinter printer(session, globals);
-  archive::WriterOptions options{
+  backup_client::WriterOptions options{
       .selection = arguments.selection,
       .runs_once = arguments.once,
       .copies_all_anew = arguments.recopy,
@@ -106,7 +106,7 @@ runtime::Task<int> run_backup(Session& session, Globals globals, BackupRunArgume
       .on_copied = [&](std::size_t bytes) { printer.note_copied(bytes); },
       .on_problem = [&](const std::string& problem) { printer.note_problem(problem); }};
   const Result<> written =
-      co_await archive::write_backup(**archive, source, std::move(options), session.stop);
+      co_await backup_client::write_backup(**repository, source, std::move(options), session.stop);
   printer.end();
   if (!written) co_return report_backup(session, "back up the cluster", written.error());
   co_return arguments.once && !printer.is_complete() ? exit_incomplete : 0;

@@ -18,7 +18,7 @@ struct BackupPruneArguments {
 
 std::int64_t as_signed(std::uint64_t count) { return static_cast<std::int64_t>(count); }
 
-void print_verification(const archive::Verification& result, bool has_read, WallTime now) {
+void print_verification(const backup_client::Verification& result, bool has_read, WallTime now) {
   print_lines("problem", result.problems);
   print_lines("note", result.notes);
   const std::string checked =
@@ -41,13 +41,13 @@ void print_verification(const archive::Verification& result, bool has_read, Wall
 
 runtime::Task<int> verify_backup(Session& session, Globals globals,
                                  BackupVerifyArguments arguments) {
-  const auto archive = co_await open_backup(session, arguments.location);
-  if (!archive) co_return report_backup(session, "open the backup", archive.error());
+  const auto repository = co_await open_backup(session, arguments.location);
+  if (!repository) co_return report_backup(session, "open the backup", repository.error());
   Progress progress(globals.errors_go_to_terminal);
-  const auto depth =
-      arguments.read ? archive::VerifyDepth::every_byte : archive::VerifyDepth::contents;
-  const auto result =
-      co_await archive::verify(**archive, depth, progress_bar(session, progress, "verifying"));
+  const auto depth = arguments.read ? backup_client::VerifyDepth::every_byte
+                                    : backup_client::VerifyDepth::contents;
+  const auto result = co_await backup_client::verify(**repository, depth,
+                                                     progress_bar(session, progress, "verifying"));
   progress.clear();
   if (!result) co_return report_backup(session, "verify the backup", result.error());
   if (globals.json) {
@@ -67,19 +67,19 @@ runtime::Task<int> verify_backup(Session& session, Globals globals,
 }
 
 runtime::Task<int> prune_backup(Session& session, Globals globals, BackupPruneArguments arguments) {
-  const auto archive = co_await open_backup(session, arguments.location);
-  if (!archive) co_return report_backup(session, "open the backup", archive.error());
+  const auto repository = co_await open_backup(session, arguments.location);
+  if (!repository) co_return report_backup(session, "open the backup", repository.error());
   if (!arguments.dry_run) {
     const Result<> is_own = co_await check_folder_owner(session, arguments.location);
     if (!is_own) co_return report_backup(session, "prune the backup", is_own.error());
   }
   Progress progress(globals.errors_go_to_terminal);
-  archive::PruneOptions options{
+  backup_client::PruneOptions options{
       .window = backup_span(arguments.keep),
       .erasure = arguments.erase ? backup::Erasure::all : backup::Erasure::when_half_unused,
       .is_dry_run = arguments.dry_run,
       .on_progress = progress_bar(session, progress, "pruning")};
-  const auto result = co_await archive::prune(**archive, std::move(options));
+  const auto result = co_await backup_client::prune(**repository, std::move(options));
   progress.clear();
   if (!result) co_return report_backup(session, "prune the backup", result.error());
   if (globals.json) {

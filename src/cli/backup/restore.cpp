@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn restore: creates topics from a backup, with the same offsets.
-#include <cairn/archive/restore.hpp>
+#include <cairn/backup_client/restore.hpp>
 #include <cairn/config/topic_config.hpp>
 
 #include "backup_commands.hpp"
@@ -23,7 +23,8 @@ std::vector<std::string> groups_in(const backup::RestorePlan& plan) {
   return names;
 }
 
-void print_restore_plan(const archive::Restoration& restoration, bool is_dry_run, WallTime now) {
+void print_restore_plan(const backup_client::Restoration& restoration, bool is_dry_run,
+                        WallTime now) {
   const backup::PointHeader& header = restoration.point.header;
   const char* verb = restoration.is_resumed ? "continuing the restore of" : "restoring";
   say("{} {}, {}\n", is_dry_run ? "would restore" : verb,
@@ -38,7 +39,8 @@ void print_restore_plan(const archive::Restoration& restoration, bool is_dry_run
   print_lines("adds", restoration.plan.additions);
 }
 
-void print_restoration(const archive::Restoration& restoration, const RestoreArguments& arguments) {
+void print_restoration(const backup_client::Restoration& restoration,
+                       const RestoreArguments& arguments) {
   const backup::RestorePlan& plan = restoration.plan;
   const std::vector<std::string> groups = groups_in(plan);
   print_lines("note", plan.notes);
@@ -49,7 +51,7 @@ void print_restoration(const archive::Restoration& restoration, const RestoreArg
     fmt::print(stderr, "cairn: not restored: {}\n", printable(what));
 }
 
-void write_restoration(const archive::Restoration& restoration, bool is_dry_run,
+void write_restoration(const backup_client::Restoration& restoration, bool is_dry_run,
                        std::uint64_t downloaded) {
   const backup::PointHeader& header = restoration.point.header;
   Json json;
@@ -71,9 +73,9 @@ void write_restoration(const archive::Restoration& restoration, bool is_dry_run,
   Printer().line(json.end_object().text());
 }
 
-const char* remains_after(const archive::Restoration& restoration, const Error& error) {
+const char* remains_after(const backup_client::Restoration& restoration, const Error& error) {
   if (!restoration.has_incomplete_topics) return "No topic was created.";
-  return archive::is_damage(error)
+  return backup_client::is_damage(error)
              ? "Clients cannot use the incomplete topics. Repeat the command if you can repair the "
                "object. Otherwise delete them, and restore another point."
              : "Clients cannot use the incomplete topics. Repeat the command to continue, or "
@@ -81,24 +83,25 @@ const char* remains_after(const archive::Restoration& restoration, const Error& 
 }
 
 runtime::Task<int> run_restore(Session& session, Globals globals, RestoreArguments arguments,
-                               archive::Clients& target) {
-  const auto archive = co_await open_backup(session, arguments.location);
-  if (!archive) co_return report_backup(session, "open the backup", archive.error());
+                               backup_client::Clients& target) {
+  const auto repository = co_await open_backup(session, arguments.location);
+  if (!repository) co_return report_backup(session, "open the backup", repository.error());
   const WallTime now = session.shard.clock().wall();
   Progress progress(globals.errors_go_to_terminal);
-  archive::RestoreOptions options{.request = arguments.request,
-                                  .is_dry_run = arguments.dry_run,
-                                  .on_progress = progress_bar(session, progress, "restoring")};
+  backup_client::RestoreOptions options{
+      .request = arguments.request,
+      .is_dry_run = arguments.dry_run,
+      .on_progress = progress_bar(session, progress, "restoring")};
   backup::RestoreRequest& request = options.request;
   if (!request.at_text.empty()) request.at = parse_backup_time(request.at_text, now).value_or(0);
   for (const auto& [key, value] : read_configs(arguments.configs))
     request.overrides[key] = value.value_or("");
-  options.on_planned = [&](const archive::Restoration& planned) {
+  options.on_planned = [&](const backup_client::Restoration& planned) {
     if (!globals.json) print_restore_plan(planned, arguments.dry_run, now);
   };
-  archive::Restoration restoration;
+  backup_client::Restoration restoration;
   const Result<> restored =
-      co_await archive::restore(**archive, target, std::move(options), restoration);
+      co_await backup_client::restore(**repository, target, std::move(options), restoration);
   progress.clear();
   if (!restored) {
     report_backup(session, "restore", restored.error());
@@ -106,7 +109,7 @@ runtime::Task<int> run_restore(Session& session, Globals globals, RestoreArgumen
     co_return 1;
   }
   if (globals.json)
-    write_restoration(restoration, arguments.dry_run, (*archive)->downloaded_pack_bytes());
+    write_restoration(restoration, arguments.dry_run, (*repository)->downloaded_pack_bytes());
   if (!globals.json) print_restoration(restoration, arguments);
   co_return restoration.plan.unrestored.empty() ? 0 : exit_incomplete;
 }

@@ -4,10 +4,10 @@
 // omissions(). Owner: the writer.
 #pragma once
 
-#include <cairn/archive/clients.hpp>
 #include <cairn/backup/cut.hpp>
+#include <cairn/backup_client/clients.hpp>
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 class SettingsReader {
  public:
@@ -48,4 +48,4 @@ class SettingsReader {
   bool has_read_all_ = false;
 };
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

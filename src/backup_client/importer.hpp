@@ -8,7 +8,7 @@
 #include <cairn/client/cluster.hpp>
 #include <cairn/protocol/messages/produce.hpp>
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 struct ImportedPartition {
   TopicPartition target = {};
@@ -37,4 +37,4 @@ class Importer {
   bool has_advanced_ = false;
 };
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

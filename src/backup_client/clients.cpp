@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <cairn/archive/clients.hpp>
 #include <cairn/backup/restore_plan.hpp>
+#include <cairn/backup_client/clients.hpp>
 #include <cairn/protocol/backup_tags.hpp>
 #include <cairn/protocol/messages/describe_user_scram_credentials.hpp>
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using runtime::Task;
 
@@ -64,4 +64,4 @@ Task<Result<client::Configs>> Clients::own_settings(backup::ConfigResource resou
   co_return own;
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

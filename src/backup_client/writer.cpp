@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <cairn/archive/upkeep.hpp>
-#include <cairn/archive/writer.hpp>
 #include <cairn/backup/heartbeat.hpp>
 #include <cairn/backup/restore_plan.hpp>
+#include <cairn/backup_client/upkeep.hpp>
+#include <cairn/backup_client/writer.hpp>
 #include <cairn/base/display.hpp>
 
 #include "cutter.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using runtime::Task;
 using namespace std::chrono_literals;
@@ -21,8 +21,8 @@ constexpr std::size_t rounds_between_conflicts = 3;
 
 class Writer {
  public:
-  Writer(Archive& archive, Clients& clients, WriterOptions options, runtime::Latch& stop)
-      : archive_(archive), clients_(clients), options_(std::move(options)), stop_(stop) {}
+  Writer(Repository& repository, Clients& clients, WriterOptions options, runtime::Latch& stop)
+      : repository_(repository), clients_(clients), options_(std::move(options)), stop_(stop) {}
 
   Task<Result<>> run() {
     for (client::Backoff backoff(1s, 30s);;) {
@@ -40,13 +40,13 @@ class Writer {
       if (std::exchange(failure_, error.message()) != error.message() && options_.on_problem)
         options_.on_problem("no restore point is written: " + failure_);
       if (has_rival) co_await stand_by();
-      const bool goes_on = co_await pause(backoff.next(archive_.shard().random()));
+      const bool goes_on = co_await pause(backoff.next(repository_.shard().random()));
       if (!goes_on) co_return Result<>();
     }
   }
 
  private:
-  runtime::Clock& clock() { return archive_.shard().clock(); }
+  runtime::Clock& clock() { return repository_.shard().clock(); }
 
   Task<bool> pause(Duration time) {
     co_await stop_.wait_until(clock(), clock().now() + time);
@@ -55,7 +55,7 @@ class Writer {
   }
 
   Error rival_error() const {
-    return invalid(fmt::format("another `cairn backup run` is writing to {}; {}", archive_.url(),
+    return invalid(fmt::format("another `cairn backup run` is writing to {}; {}", repository_.url(),
                                options_.runs_once ? "stop it, or use its restore points"
                                                   : "this one takes over when that one stops"))
         .error();
@@ -63,8 +63,8 @@ class Writer {
 
   /// Waits while new points appear.
   Task<> stand_by() {
-    for (std::uint64_t newest = 0; co_await archive_.list_points();) {
-      const Archive::Points& points = archive_.points();
+    for (std::uint64_t newest = 0; co_await repository_.list_points();) {
+      const Repository::Points& points = repository_.points();
       if (points.empty() || points.rbegin()->first == newest) break;
       newest = points.rbegin()->first;
       if (!co_await pause(std::max<Duration>(6 * options_.interval, 5s))) break;
@@ -76,21 +76,22 @@ class Writer {
     client::Cluster& cluster = clients_.cluster();
     CO_TRY(co_await cluster.refresh(cluster.api_deadline()));
     const std::string cluster_id = cluster.metadata().cluster_id();
-    CO_TRY(co_await archive_.begin_history(cluster_id));
+    CO_TRY(co_await repository_.begin_history(cluster_id));
     co_await note_new_backup();
     CO_TRY(const std::set<TopicPartition> incomplete, co_await find_incomplete());
-    CO_TRY(backup::Point last, co_await archive_.load_newest_intact());
-    const std::uint64_t newest = archive_.points().empty() ? 0 : archive_.points().rbegin()->first;
+    CO_TRY(backup::Point last, co_await repository_.load_newest_intact());
+    const std::uint64_t newest =
+        repository_.points().empty() ? 0 : repository_.points().rbegin()->first;
     if (last.header.number != newest) {
       CO_TRY(co_await skip_damaged(last, newest));
     }
     CO_TRY(check_selection(last.state));
-    backup::Recorder recorder(std::move(last), archive_.shard().random()());
+    backup::Recorder recorder(std::move(last), repository_.shard().random()());
     for (const auto& [partition, copy] : recorder.state().copies) {
       if (options_.copies_all_anew || incomplete.contains(partition)) recorder.copy_anew(partition);
     }
     Source source(cluster);
-    Copier copier(archive_, source, recorder, options_);
+    Copier copier(repository_, source, recorder, options_);
     Cutter cutter(clients_, source, recorder, copier, options_, cluster_id);
     const Result<> ended = co_await write_points(recorder, copier, cutter);
     co_await copier.stop();
@@ -100,9 +101,9 @@ class Writer {
   /// `prune` may be deleting the records of any chain but the newest, so a writer builds on the
   /// intact point only if it is known to be in that chain.
   Task<Result<>> skip_damaged(backup::Point& intact, std::uint64_t newest) {
-    const Result<backup::StoredPoint> top = co_await archive_.read_point(newest);
+    const Result<backup::StoredPoint> top = co_await repository_.read_point(newest);
     if (!top && !is_damage(top.error())) co_return std::unexpected(top.error());
-    CO_TRY(const std::vector<backup::ListedPack> packs, co_await archive_.list_packs());
+    CO_TRY(const std::vector<backup::ListedPack> packs, co_await repository_.list_packs());
     const bool is_in_newest_chain = top && top->header.base == intact.header.base;
     options_.copies_all_anew |= !is_in_newest_chain;
     report(
@@ -114,24 +115,24 @@ class Writer {
   }
 
   Task<> note_new_backup() {
-    if (!archive_.points().empty()) co_return;
+    if (!repository_.points().empty()) co_return;
     // An earlier backup may be on a volume that is not mounted.
-    report(
-        {fmt::format("{} has no points of this cluster, so a new backup begins", archive_.url())});
-    const auto clusters = co_await archive_.clusters();
+    report({fmt::format("{} has no points of this cluster, so a new backup begins",
+                        repository_.url())});
+    const auto clusters = co_await repository_.clusters();
     if (!clusters || clusters->size() < 2) co_return;
     report(
         {fmt::format("{} also has the backup of another cluster, so `verify`, `prune` and "
                      "`restore` need --cluster={} for this one",
-                     archive_.url(), archive_.history_name())});
+                     repository_.url(), repository_.history_name())});
   }
 
   /// A single run reports by its exit code, so it checks the packs that its point builds on. That
   /// would delay the restart of a continuous writer, whose packs are many.
   Task<Result<std::set<TopicPartition>>> find_incomplete() {
-    if (!options_.runs_once || archive_.points().empty()) co_return std::set<TopicPartition>();
-    CO_TRY(Verification found, co_await verify(archive_, VerifyDepth::newest_points));
-    CO_TRY(co_await archive_.list_points());  // a continuous writer has added some meanwhile
+    if (!options_.runs_once || repository_.points().empty()) co_return std::set<TopicPartition>();
+    CO_TRY(Verification found, co_await verify(repository_, VerifyDepth::newest_points));
+    CO_TRY(co_await repository_.list_points());  // a continuous writer has added some meanwhile
     if (!found.incomplete.empty()) {
       report(
           {fmt::format("objects are missing or corrupt, so the backup copies {} anew; `cairn "
@@ -186,7 +187,7 @@ class Writer {
     return invalid(
         fmt::format("the backup at {} has {}, which --topic and --exclude would leave out of new "
                     "points; use another URL, or add --drop-topics",
-                    archive_.url(), backup::some_of(dropped)));
+                    repository_.url(), backup::some_of(dropped)));
   }
 
   void report(std::set<std::string> problems) {
@@ -204,7 +205,7 @@ class Writer {
     const backup::Heartbeat beat{.point_time = header.time,
                                  .exact_time = is_exact ? header.time : exact_time_of(last),
                                  .interval_ms = options_.runs_once ? 0 : interval.count(),
-                                 .url = archive_.url()};
+                                 .url = repository_.url()};
     exact_time_ = beat.exact_time;
     const auto& copies = last.state.copies;
     TopicPartition partition{std::string(backup::offsets_topic), PartitionIndex(0)};
@@ -215,7 +216,7 @@ class Writer {
                           no_epoch, beat.text()};
     // A single run must not hide that a continuous writer has stopped.
     const std::string group =
-        backup::heartbeat_group(archive_.url() + (options_.runs_once ? " once" : ""));
+        backup::heartbeat_group(repository_.url() + (options_.runs_once ? " once" : ""));
     const auto sent = co_await clients_.admin.alter_group_offsets(group, std::move(offsets));
     const ErrorCode code = sent && !sent->empty() ? sent->begin()->second : code_of(sent);
     const bool failed_before = std::exchange(heartbeat_fails_, code != ErrorCode::none);
@@ -232,7 +233,7 @@ class Writer {
     return std::max(exact_time_, last.header.last_exact.time);
   }
 
-  Archive& archive_;
+  Repository& repository_;
   Clients& clients_;
   WriterOptions options_;
   runtime::Latch& stop_;
@@ -248,10 +249,10 @@ class Writer {
 
 }  // namespace
 
-Task<Result<>> write_backup(Archive& archive, Clients& source, WriterOptions options,
+Task<Result<>> write_backup(Repository& repository, Clients& source, WriterOptions options,
                             runtime::Latch& stop) {
-  Writer writer(archive, source, std::move(options), stop);
+  Writer writer(repository, source, std::move(options), stop);
   co_return co_await writer.run();
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <cairn/archive/restore.hpp>
+#include <cairn/backup_client/restore.hpp>
 #include <cairn/base/display.hpp>
 #include <cairn/config/topic_config.hpp>
 #include <cairn/protocol/messages/incremental_alter_configs.hpp>
@@ -7,7 +7,7 @@
 #include "record_restore.hpp"
 #include "settings_restore.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using backup::PlannedTopic;
 using runtime::Task;
@@ -23,8 +23,8 @@ std::string or_exact(const backup::PointHeader& header) {
 
 class Restore {
  public:
-  Restore(Archive& archive, Clients& target, RestoreOptions options, Restoration& result)
-      : archive_(archive), target_(target), options_(std::move(options)), result_(result) {}
+  Restore(Repository& repository, Clients& target, RestoreOptions options, Restoration& result)
+      : repository_(repository), target_(target), options_(std::move(options)), result_(result) {}
 
   Task<Result<>> run() {
     CO_TRY(const backup::TargetFacts facts, co_await examine_target());
@@ -34,12 +34,12 @@ class Restore {
     plan().notes.insert(plan().notes.begin(), notes.begin(), notes.end());
     result_.is_resumed = std::ranges::any_of(plan().topics, &PlannedTopic::exists);
     result_.has_incomplete_topics = result_.is_resumed;
-    RecordRestore records(archive_, target_, result_.point, plan());
+    RecordRestore records(repository_, target_, result_.point, plan());
     CO_TRY(co_await records.check());
     for (const PlannedTopic& topic : plan().topics)
       result_.bytes[topic.source] = records.bytes_of(topic.source);
     CO_TRY(backup::plan_retention(request(), plan(), records.oldest(),
-                                  archive_.shard().clock().wall()));
+                                  repository_.shard().clock().wall()));
     CO_TRY(co_await create_topics(client::Admin::Effect::validate_only));
     CO_TRY(co_await plan_additions());
     CO_TRY(backup::check_additions(request(), plan(), facts));
@@ -94,16 +94,16 @@ class Restore {
   Task<Result<>> choose_point(const backup::TargetFacts& facts) {
     std::optional<std::uint64_t> number = request().point;
     if (!number) {
-      number = backup::resumed_point(request(), facts, archive_.history_name());
+      number = backup::resumed_point(request(), facts, repository_.history_name());
       if (!number) co_return co_await choose_by_time();
     }
-    if (!archive_.points().contains(*number)) {
+    if (!repository_.points().contains(*number)) {
       co_return invalid(fmt::format(
           "the backup has no point {}{}; `cairn backup list --points` shows those that it has",
           *number,
           request().point ? "" : ", from which an incomplete topic came; delete that topic"));
     }
-    CO_TRY(result_.point, co_await archive_.load(*number));
+    CO_TRY(result_.point, co_await repository_.load(*number));
     const backup::PointKind kind = result_.point.header.kind;
     if (kind == backup::PointKind::exact || request().takes_inexact || !request().point)
       co_return Result<>();
@@ -114,11 +114,11 @@ class Restore {
   }
 
   Task<Result<>> choose_by_time() {
-    std::uint64_t newest = archive_.points().rbegin()->first;
+    std::uint64_t newest = repository_.points().rbegin()->first;
     if (const std::optional<std::int64_t> time = request().at) {
       const std::uint64_t last = newest;
-      CO_TRY(newest, co_await archive_.point_at(*time));
-      const Result<backup::StoredPoint> next = co_await archive_.read_point(newest + 1);
+      CO_TRY(newest, co_await repository_.point_at(*time));
+      const Result<backup::StoredPoint> next = co_await repository_.read_point(newest + 1);
       if (!next && !is_damage(next.error())) co_return std::unexpected(next.error());
       if (!next && newest != last) {
         plan().notes.push_back(fmt::format(
@@ -128,10 +128,10 @@ class Restore {
     CO_TRY(const backup::StoredPoint limit, co_await read_kept(newest));
     // Only the newest point knows of every deletion.
     const std::uint64_t whole = limit.header.last_whole.point;
-    if (request().selection.included.size() == 1 && archive_.points().contains(whole)) {
-      CO_TRY(const backup::Point point, co_await archive_.load(whole));
+    if (request().selection.included.size() == 1 && repository_.points().contains(whole)) {
+      CO_TRY(const backup::Point point, co_await repository_.load(whole));
       CO_TRY(const auto last,
-             backup::point_before_deletion(request(), point, archive_.points().begin()->first));
+             backup::point_before_deletion(request(), point, repository_.points().begin()->first));
       if (last) co_return co_await load_before_deletion(*last);
     }
     co_return co_await load_usable(newest);
@@ -158,12 +158,13 @@ class Restore {
                       backup::time_text(whole.time)));
     }
     CO_TRY(co_await read_kept(number));
-    CO_TRY(result_.point, co_await archive_.load(number));
+    CO_TRY(result_.point, co_await repository_.load(number));
     co_return Result<>();
   }
 
   Task<Result<backup::StoredPoint>> read_kept(std::uint64_t number) {
-    if (number >= archive_.points().begin()->first) co_return co_await archive_.read_point(number);
+    if (number >= repository_.points().begin()->first)
+      co_return co_await repository_.read_point(number);
     co_return invalid(fmt::format("the restore needs point {}, which was pruned", number));
   }
 
@@ -304,7 +305,7 @@ class Restore {
     (void)co_await target_.admin.list_offsets(std::move(latest));
   }
 
-  Archive& archive_;
+  Repository& repository_;
   Clients& target_;
   RestoreOptions options_;
   Restoration& result_;
@@ -312,17 +313,17 @@ class Restore {
 
 }  // namespace
 
-Task<Result<>> restore(Archive& archive, Clients& target, RestoreOptions options,
+Task<Result<>> restore(Repository& repository, Clients& target, RestoreOptions options,
                        Restoration& restoration) {
   constexpr int most_choices = 3;
   for (int choice = 1;; ++choice) {
-    Restore one(archive, target, options, restoration);
+    Restore one(repository, target, options, restoration);
     const Result<> restored = co_await one.run();
     if (restored || !is_damage(restored.error())) co_return restored;
     // A concurrent `prune` may have deleted the chosen point, or one that the choice has read.
     const std::uint64_t point = restoration.point.header.number;
-    CO_TRY(const bool have_changed, co_await archive.have_points_changed(archive.points()));
-    if (!have_changed || archive.points().contains(point)) co_return restored;
+    CO_TRY(const bool have_changed, co_await repository.have_points_changed(repository.points()));
+    if (!have_changed || repository.points().contains(point)) co_return restored;
     if (point != 0 || choice == most_choices) {
       co_return invalid(
           "the point was pruned meanwhile; pause `cairn backup prune`, and delete any incomplete "
@@ -332,4 +333,4 @@ Task<Result<>> restore(Archive& archive, Clients& target, RestoreOptions options
   }
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

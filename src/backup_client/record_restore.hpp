@@ -3,16 +3,16 @@
 // downloads only their extents, pack after pack. Owner: the restore.
 #pragma once
 
-#include <cairn/archive/restore.hpp>
 #include <cairn/backup/coverage.hpp>
+#include <cairn/backup_client/restore.hpp>
 
 #include "importer.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 class RecordRestore {
  public:
-  RecordRestore(Archive& archive, Clients& target, const backup::Point& point,
+  RecordRestore(Repository& repository, Clients& target, const backup::Point& point,
                 const backup::RestorePlan& plan);
 
   /// Reads the tables of contents. Fails if records are missing.
@@ -49,7 +49,7 @@ class RecordRestore {
   runtime::Task<Result<>> set_log_starts();
   std::size_t end_of_group(std::size_t first) const;
 
-  Archive& archive_;
+  Repository& repository_;
   Clients& target_;
   const backup::Point& point_;
   Importer importer_{target_.cluster()};
@@ -61,4 +61,4 @@ class RecordRestore {
   OnProgress on_progress_;
 };
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

@@ -10,7 +10,7 @@
 #include <cairn/backup/point.hpp>
 #include <cairn/remote/object_store.hpp>
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 /// An s3:// or file:/// URL, or the path of a folder.
 Result<config::RemoteStorageConfig> parse_location(std::string_view text,
@@ -18,7 +18,7 @@ Result<config::RemoteStorageConfig> parse_location(std::string_view text,
 /// Whether an object is missing or corrupt, as opposed to a store that fails.
 bool is_damage(const Error& error);
 
-class Archive {
+class Repository {
  public:
   using Points = std::map<std::uint64_t, remote::ListedObject>;
   /// Sees each table of contents, or why it cannot be read.
@@ -26,8 +26,8 @@ class Archive {
       std::function<void(const backup::ListedPack&, const Result<std::vector<backup::Extent>>&)>;
 
   /// With `as_of`, it shows a versioned bucket as that was at the time.
-  Archive(config::RemoteStorageConfig location, const remote::RemoteSeams& seams,
-          std::optional<WallTime> as_of = {});
+  Repository(config::RemoteStorageConfig location, const remote::RemoteSeams& seams,
+             std::optional<WallTime> as_of = {});
 
   /// With its endpoint, because two stores may have buckets of the same name.
   std::string url() const;
@@ -105,4 +105,4 @@ class Archive {
   std::uint64_t downloaded_pack_bytes_ = 0;
 };
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

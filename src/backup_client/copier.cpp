@@ -3,7 +3,7 @@
 
 #include "gather.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using backup::CopyStep;
 using runtime::Task;
@@ -20,9 +20,9 @@ constexpr Duration longest_stall = 10s;
 constexpr Duration progress_interval = 30s;
 
 /// Cause::exists: another writer has stored a later point.
-Task<Result<>> check_none_after(Archive& archive, std::uint64_t number) {
-  CO_TRY(co_await archive.list_points());
-  if (archive.points().upper_bound(number) == archive.points().end()) co_return Result<>();
+Task<Result<>> check_none_after(Repository& repository, std::uint64_t number) {
+  CO_TRY(co_await repository.list_points());
+  if (repository.points().upper_bound(number) == repository.points().end()) co_return Result<>();
   co_return std::unexpected(Error{.cause = Cause::exists});
 }
 
@@ -59,7 +59,8 @@ Task<Result<>> Copier::run(Pass pass) {
   while (!pass.queues.empty() && clock().now() < pass.until) {
     std::vector<Task<bool>> fetches;
     for (auto& [broker, queue] : pass.queues) fetches.push_back(fetch_from(pass, queue));
-    const std::vector<bool> moved = co_await gather(archive_.shard().context(), std::move(fetches));
+    const std::vector<bool> moved =
+        co_await gather(repository_.shard().context(), std::move(fetches));
     std::erase_if(pass.queues, [](const auto& row) { return row.second.empty(); });
     if (co_await runtime::cancelled()) co_return fail(ErrorCode::request_timed_out, "cancelled");
     if (std::ranges::count(moved, true) > 0) advanced = clock().now();
@@ -172,15 +173,15 @@ Task<Result<>> Copier::store_point(backup::PointHeader header) {
   const std::uint64_t last = recorder_.last_point().header.number;
   // A point that follows a deleted one, or fills a gap that `prune` left, could not be restored.
   if (last != 0 && !recorder_.last_point().header.cluster_id.empty()) {
-    CO_TRY(co_await archive_.check_is_newest(last));
+    CO_TRY(co_await repository_.check_is_newest(last));
   } else {
-    CO_TRY(co_await check_none_after(archive_, last));
+    CO_TRY(co_await check_none_after(repository_, last));
   }
   const Bytes point = recorder_.encode_next(std::move(header));
-  CO_TRY(co_await archive_.create_point(last + 1, point));
+  CO_TRY(co_await repository_.create_point(last + 1, point));
   // A gap can also open after that check. A continuous writer finds out before its next point.
   if (options_.runs_once) {
-    CO_TRY(co_await check_none_after(archive_, last + 1));
+    CO_TRY(co_await check_none_after(repository_, last + 1));
   }
   recorder_.note_stored(point);
   active_before_ = std::exchange(active_, {});
@@ -199,7 +200,7 @@ Task<Result<>> Copier::upload_pack() {
 }
 
 Task<> Copier::upload(backup::BuiltPack pack) {
-  uploaded_ = co_await archive_.create_pack(pack);
+  uploaded_ = co_await repository_.create_pack(pack);
   spare_ = std::move(pack.bytes);
   is_uploading_ = false;
   upload_ended_.set();
@@ -212,4 +213,4 @@ Task<Result<>> Copier::await_upload() {
   co_return uploaded_;
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cutter.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using backup::CutStep;
 using runtime::Task;
@@ -225,4 +225,4 @@ std::vector<std::string> Cutter::omissions() const {
   return all;
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

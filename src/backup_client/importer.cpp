@@ -5,7 +5,7 @@
 
 #include "gather.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using runtime::Task;
 
@@ -141,4 +141,4 @@ void Importer::note_failure(const ImportedPartition& partition, ErrorCode code,
                               to_string(code), why.empty() ? "" : ": ", why, remedy_for(code)));
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <cairn/archive/upkeep.hpp>
 #include <cairn/backup/coverage.hpp>
 #include <cairn/backup/restore_plan.hpp>
+#include <cairn/backup_client/upkeep.hpp>
 
 #include "gather.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using backup::ListedPack;
 using runtime::Task;
@@ -14,12 +14,12 @@ namespace {
 
 class Verifier {
  public:
-  Verifier(Archive& archive, VerifyDepth depth, OnProgress on_progress)
-      : archive_(archive), depth_(depth), on_progress_(std::move(on_progress)) {}
+  Verifier(Repository& repository, VerifyDepth depth, OnProgress on_progress)
+      : repository_(repository), depth_(depth), on_progress_(std::move(on_progress)) {}
 
   /// Nothing if `prune` has changed so much that the verification must begin again.
   Task<Result<std::optional<Verification>>> run() {
-    CO_TRY(newest_, co_await archive_.load_newest_intact());
+    CO_TRY(newest_, co_await repository_.load_newest_intact());
     for (const auto& [copy, loss] : newest_.state.losses)
       result_.notes.push_back(backup::describe(loss));
     CO_TRY(co_await read_packs());
@@ -29,9 +29,12 @@ class Verifier {
       if (result_.damaged_points == 0) co_return result_;
       CO_TRY(const bool has_missed, co_await has_missed_a_pack());
       if (has_missed) co_return std::nullopt;
-      CO_TRY(const bool have_changed, co_await archive_.have_points_changed(archive_.points()));
+      CO_TRY(const bool have_changed,
+             co_await repository_.have_points_changed(repository_.points()));
       if (!have_changed) co_return result_;
-      const auto is_gone = [this](std::uint64_t one) { return !archive_.points().contains(one); };
+      const auto is_gone = [this](std::uint64_t one) {
+        return !repository_.points().contains(one);
+      };
       if (is_gone(numbers.back())) co_return std::nullopt;
       // The packs need no second reading, because `prune` deletes none that a listed point needs.
       if (std::erase_if(numbers, is_gone) == 0) co_return result_;
@@ -51,19 +54,19 @@ class Verifier {
     const std::array fallbacks{newest.last_whole.point, newest.last_exact.point};
     for (const std::uint64_t number : fallbacks) {
       if (number == 0 || number >= first) continue;
-      const Result<backup::StoredPoint> last = co_await archive_.read_point(number);
+      const Result<backup::StoredPoint> last = co_await repository_.read_point(number);
       if (!last && !is_damage(last.error())) co_return std::unexpected(last.error());
       chains[number] = last ? last->header.base : number;
     }
     std::vector<std::uint64_t> numbers;
-    for (const auto& [number, object] : archive_.points()) {
+    for (const auto& [number, object] : repository_.points()) {
       if (number >= chains.lower_bound(number)->second) numbers.push_back(number);
     }
     co_return numbers;
   }
 
   Task<Result<>> list_packs() {
-    CO_TRY(const std::vector<ListedPack> listed, co_await archive_.list_packs());
+    CO_TRY(const std::vector<ListedPack> listed, co_await repository_.list_packs());
     packs_ = backup::packs_of(listed, newest_.state.sessions, newest_.header.next_pack);
     co_return Result<>();
   }
@@ -78,9 +81,9 @@ class Verifier {
   }
 
   Task<Contents> read_pack(ListedPack pack) {
-    CO_TRY(std::vector<backup::Extent> extents, co_await archive_.read_contents(pack));
+    CO_TRY(std::vector<backup::Extent> extents, co_await repository_.read_contents(pack));
     if (depth_ == VerifyDepth::every_byte && !extents.empty()) {
-      CO_TRY(co_await archive_.read_extents(pack, extents));
+      CO_TRY(co_await repository_.read_extents(pack, extents));
     }
     co_return extents;
   }
@@ -94,7 +97,7 @@ class Verifier {
       std::vector<ListedPack> some;
       for (auto row = packs_.lower_bound(next); row != packs_.end() && some.size() < at_once; ++row)
         some.push_back(row->second);
-      const auto contents = co_await gather_each<Contents>(archive_.shard().context(),
+      const auto contents = co_await gather_each<Contents>(repository_.shard().context(),
                                                            std::span(std::as_const(some)), read);
       for (std::size_t i = 0; i < some.size(); ++i) {
         const Contents& one = contents[i];
@@ -114,7 +117,7 @@ class Verifier {
   Task<Result<>> check_points(std::span<const std::uint64_t> left) {
     while (!left.empty()) {
       const auto some = left.first(std::min(left.size(), requests_at_once));
-      const auto points = co_await archive_.read_points(some);
+      const auto points = co_await repository_.read_points(some);
       for (std::size_t i = 0; i < some.size(); ++i) {
         if (!points[i] && !is_damage(points[i].error()))
           co_return std::unexpected(points[i].error());
@@ -186,7 +189,7 @@ class Verifier {
     if (result_.problems.size() < most_problems) result_.problems.push_back(std::move(problem));
   }
 
-  Archive& archive_;
+  Repository& repository_;
   VerifyDepth depth_;
   OnProgress on_progress_;
   Verification result_;
@@ -200,10 +203,11 @@ class Verifier {
 
 }  // namespace
 
-Task<Result<Verification>> verify(Archive& archive, VerifyDepth depth, OnProgress on_progress) {
+Task<Result<Verification>> verify(Repository& repository, VerifyDepth depth,
+                                  OnProgress on_progress) {
   constexpr int most_passes = 3;
   for (int pass = 0; pass < most_passes; ++pass) {
-    Verifier verifier(archive, depth, on_progress);
+    Verifier verifier(repository, depth, on_progress);
     CO_TRY(std::optional<Verification> found, co_await verifier.run());
     if (found) co_return *std::move(found);
   }
@@ -212,4 +216,4 @@ Task<Result<Verification>> verify(Archive& archive, VerifyDepth depth, OnProgres
       "--keep, or pause it");
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

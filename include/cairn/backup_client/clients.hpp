@@ -7,7 +7,7 @@
 #include <cairn/client/access_admin.hpp>
 #include <cairn/client/share_admin.hpp>
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 struct Clients {
   Clients(runtime::Shard& shard, runtime::Network& network, const client::ClientOptions& options)
@@ -29,4 +29,4 @@ struct Clients {
   client::ShareAdmin shares;
 };
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

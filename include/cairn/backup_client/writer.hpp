@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// `cairn backup run`: copies a cluster into an Archive, and writes a restore point at each interval
-// (ADR 0021). Its progress is the newest point, so it may be killed at any moment. One shard.
+// `cairn backup run`: copies a cluster into a Repository, and writes a restore point at each
+// interval (ADR 0021). Its progress is the newest point, so it may be killed at any moment. One
+// shard.
 #pragma once
 
-#include <cairn/archive/archive.hpp>
-#include <cairn/archive/clients.hpp>
 #include <cairn/backup/selection.hpp>
+#include <cairn/backup_client/clients.hpp>
+#include <cairn/backup_client/repository.hpp>
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 struct WriterOptions {
   backup::Selection selection = {};
@@ -27,7 +28,7 @@ struct WriterOptions {
 
 /// Returns after one point, or when `stop` is set. Fails if it cannot write its first point; later
 /// failures are reported and retried.
-runtime::Task<Result<>> write_backup(Archive& archive, Clients& source, WriterOptions options,
+runtime::Task<Result<>> write_backup(Repository& repository, Clients& source, WriterOptions options,
                                      runtime::Latch& stop);
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

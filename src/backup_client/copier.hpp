@@ -6,16 +6,17 @@
 
 #include <deque>
 
-#include <cairn/archive/writer.hpp>
+#include <cairn/backup_client/writer.hpp>
 
 #include "source.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 class Copier {
  public:
-  Copier(Archive& archive, Source& source, backup::Recorder& recorder, const WriterOptions& options)
-      : archive_(archive), source_(source), recorder_(recorder), options_(options) {}
+  Copier(Repository& repository, Source& source, backup::Recorder& recorder,
+         const WriterOptions& options)
+      : repository_(repository), source_(source), recorder_(recorder), options_(options) {}
   runtime::Task<> stop();
 
   /// Copies each partition up to its target, or adds it to `failures`. Fails if the store does.
@@ -48,9 +49,9 @@ class Copier {
   runtime::Task<Result<>> upload_pack();
   runtime::Task<> upload(backup::BuiltPack pack);
   runtime::Task<Result<>> await_upload();
-  runtime::Clock& clock() { return archive_.shard().clock(); }
+  runtime::Clock& clock() { return repository_.shard().clock(); }
 
-  Archive& archive_;
+  Repository& repository_;
   Source& source_;
   backup::Recorder& recorder_;
   const WriterOptions& options_;
@@ -63,7 +64,7 @@ class Copier {
   Result<> uploaded_;
   Bytes spare_;  // the memory of the last uploaded pack
   runtime::Event upload_ended_;
-  runtime::TaskGroup uploads_{archive_.shard().context()};
+  runtime::TaskGroup uploads_{repository_.shard().context()};
 };
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

@@ -9,7 +9,7 @@
 
 #include "gather.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using backup::State;
 using runtime::Task;
@@ -235,4 +235,4 @@ Task<Result<>> SettingsReader::read_group_offsets(State& state) {
   co_return Result<>();
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

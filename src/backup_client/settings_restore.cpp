@@ -9,7 +9,7 @@
 
 #include "gather.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using runtime::Task;
 
@@ -251,4 +251,4 @@ Task<Result<>> SettingsRestore::add_acls(std::vector<client::AccessRule> rules) 
   co_return settle(counted(failed, "ACL"), stored);
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

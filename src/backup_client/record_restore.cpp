@@ -3,7 +3,7 @@
 
 #include "gather.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using backup::Extent;
 using backup::ListedPack;
@@ -17,9 +17,9 @@ constexpr std::uint64_t group_bytes = std::uint64_t{24} << 20,
 
 }  // namespace
 
-RecordRestore::RecordRestore(Archive& archive, Clients& target, const backup::Point& point,
+RecordRestore::RecordRestore(Repository& repository, Clients& target, const backup::Point& point,
                              const backup::RestorePlan& plan)
-    : archive_(archive), target_(target), point_(point) {
+    : repository_(repository), target_(target), point_(point) {
   for (const backup::PlannedTopic& topic : plan.topics) {
     auto row = point.state.copies.lower_bound({topic.source, PartitionIndex(0)});
     for (; row != point.state.copies.end() && row->first.topic == topic.source; ++row) {
@@ -40,7 +40,7 @@ RecordRestore::Job* RecordRestore::job_of(const Extent& extent) {
 // ---- the proof ----
 
 Task<Result<bool>> RecordRestore::list_packs() {
-  CO_TRY(const std::vector<ListedPack> listed, co_await archive_.list_packs());
+  CO_TRY(const std::vector<ListedPack> listed, co_await repository_.list_packs());
   const auto before = std::exchange(
       packs_, backup::packs_of(listed, point_.state.sessions, point_.header.next_pack));
   const auto name_of = [](const auto& row) { return row.second.name; };
@@ -84,7 +84,7 @@ Task<Result<>> RecordRestore::check_once() {
       needed_.back().second += extent.bytes;
     }
   };
-  CO_TRY(co_await archive_.visit_contents(candidates, add));
+  CO_TRY(co_await repository_.visit_contents(candidates, add));
   for (const Job& job : jobs_) {
     if (const auto hole = job.coverage.first_hole(job.copy)) {
       co_return fail(ErrorCode::corrupt_message, "the backup lacks records",
@@ -162,7 +162,7 @@ Task<Result<>> RecordRestore::import_packs() {
     std::vector<Task<>> both;
     both.push_back(import_ranges(*std::move(next), imported));
     both.push_back(prefetch(first, next));
-    co_await remote::run_together(archive_.shard().context(), std::move(both));
+    co_await remote::run_together(repository_.shard().context(), std::move(both));
     CO_TRY(imported);
   }
   co_return Result<>();
@@ -205,12 +205,12 @@ Task<Result<std::vector<RecordRestore::Range>>> RecordRestore::download_once(std
       ranges.back().extents.push_back(extent);
     }
   };
-  CO_TRY(co_await archive_.visit_contents(packs, add));
+  CO_TRY(co_await repository_.visit_contents(packs, add));
   CO_TRY(readable);
   const auto read = [this](const Range& range) {
-    return archive_.read_extents(range.pack, range.extents);
+    return repository_.read_extents(range.pack, range.extents);
   };
-  auto downloads = co_await gather_each<Result<Bytes>>(archive_.shard().context(),
+  auto downloads = co_await gather_each<Result<Bytes>>(repository_.shard().context(),
                                                        std::span(std::as_const(ranges)), read);
   for (std::size_t i = 0; i < ranges.size(); ++i) {
     CO_TRY(ranges[i].bytes, std::move(downloads[i]));
@@ -263,4 +263,4 @@ Task<Result<>> RecordRestore::set_log_starts() {
   co_return Result<>();
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

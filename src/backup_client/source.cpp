@@ -7,7 +7,7 @@
 
 #include "gather.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using backup::ClusterView;
 using client::Channel;
@@ -197,4 +197,4 @@ Task<Result<FetchResult>> Source::fetch(const ClusterView& view, std::vector<Fet
   co_return result;
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

@@ -4,9 +4,9 @@
 // that a second run repeats the step. Owner: the restore.
 #pragma once
 
-#include <cairn/archive/restore.hpp>
+#include <cairn/backup_client/restore.hpp>
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 class SettingsRestore {
  public:
@@ -38,4 +38,4 @@ class SettingsRestore {
   client::Admin::Effect effect_;
 };
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

@@ -6,7 +6,7 @@
 #include "copier.hpp"
 #include "settings_reader.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 class Cutter {
  public:
@@ -51,4 +51,4 @@ class Cutter {
   bool is_offsets_log_denied_ = false, is_hold_denied_ = false, needed_hold_ = false;
 };
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <cairn/archive/upkeep.hpp>
+#include <cairn/backup_client/upkeep.hpp>
 #include <cairn/base/required.hpp>
 
 #include "gather.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using backup::ListedPack;
 using backup::PackFate;
@@ -14,13 +14,13 @@ namespace {
 
 class Pruner {
  public:
-  Pruner(Archive& archive, PruneOptions options)
-      : archive_(archive), options_(std::move(options)) {}
+  Pruner(Repository& repository, PruneOptions options)
+      : repository_(repository), options_(std::move(options)) {}
 
   /// Points go first, so that no point is left without its packs.
   Task<Result<Pruned>> run() {
     // The plan cannot judge a pack that is written after it.
-    CO_TRY(const std::vector<ListedPack> packs, co_await archive_.list_packs());
+    CO_TRY(const std::vector<ListedPack> packs, co_await repository_.list_packs());
     CO_TRY(const backup::Pruning pruning, co_await plan_for_current_points());
     CO_TRY(co_await remove_points(pruning));
     std::vector<ListedPack> doomed, examined;
@@ -46,7 +46,7 @@ class Pruner {
       const PackFate fate = extents ? pruning.fate_of(pack, *extents) : PackFate::keep;
       if (fate != PackFate::keep) (fate == PackFate::remove ? doomed : shrinking).push_back(pack);
     };
-    CO_TRY(co_await archive_.visit_contents(examined, judge));
+    CO_TRY(co_await repository_.visit_contents(examined, judge));
     CO_TRY(co_await remove_packs(doomed));
     for (const ListedPack& pack : shrinking) {
       if (options_.on_progress) options_.on_progress(result_.rewritten_packs, shrinking.size());
@@ -64,10 +64,10 @@ class Pruner {
   }
 
   Task<Result<bool>> is_intact(ListedPack pack, const char* remedy) {
-    const auto extents = co_await archive_.read_contents(pack);
+    const auto extents = co_await repository_.read_contents(pack);
     Result<Bytes> bytes;
     if (!extents) bytes = std::unexpected(extents.error());
-    if (extents && !extents->empty()) bytes = co_await archive_.read_extents(pack, *extents);
+    if (extents && !extents->empty()) bytes = co_await repository_.read_extents(pack, *extents);
     if (bytes) co_return true;
     if (!is_damage(bytes.error())) co_return std::unexpected(bytes.error());
     if (!runtime::is_not_found(bytes.error()))
@@ -79,10 +79,10 @@ class Pruner {
   Task<Result<backup::Pruning>> plan_for_current_points() {
     constexpr int most_plans = 3;
     for (int attempt = 0; attempt < most_plans; ++attempt) {
-      Archive::Points listed = archive_.points();
+      Repository::Points listed = repository_.points();
       Result<backup::Pruning> pruning = co_await plan();
       if (pruning) co_return pruning;
-      CO_TRY(const bool have_changed, co_await archive_.have_points_changed(std::move(listed)));
+      CO_TRY(const bool have_changed, co_await repository_.have_points_changed(std::move(listed)));
       if (!have_changed) co_return pruning;
     }
     co_return invalid("another `cairn backup prune` is deleting points; wait until it has ended");
@@ -91,29 +91,29 @@ class Pruner {
   /// A damaged point that it needs stops it, because missing information never allows a deletion.
   Task<Result<backup::Pruning>> plan() {
     std::map<std::uint64_t, WallTime> times;
-    for (const auto& [number, object] : archive_.points()) times[number] = object.modified;
-    CO_TRY(const backup::Point newest, co_await archive_.load(times.rbegin()->first));
+    for (const auto& [number, object] : repository_.points()) times[number] = object.modified;
+    CO_TRY(const backup::Point newest, co_await repository_.load(times.rbegin()->first));
     CO_TRY(co_await check_complete(newest.header));
     std::vector<backup::KeptChain> chains(1);
     CO_TRY(const auto oldest,
-           co_await archive_.read_point(backup::oldest_to_keep(times, options_.window)));
-    CO_TRY(chains.front().base, co_await archive_.load(oldest.header.base));
+           co_await repository_.read_point(backup::oldest_to_keep(times, options_.window)));
+    CO_TRY(chains.front().base, co_await repository_.load(oldest.header.base));
     result_.oldest = {oldest.header.base, chains.front().base.header.time};
     // A writer that had stalled can put a single point into the gap that an earlier run has left.
     // Its state says nothing about the later points, so the oldest base never decides alone.
     const auto next = backup::first_stored_after(times, oldest.header.number);
     if (oldest.header.is_base() && next) {
-      CO_TRY(const auto second, co_await archive_.read_point(required(next)));
+      CO_TRY(const auto second, co_await repository_.read_point(required(next)));
       if (second.header.base > oldest.header.base) {
-        CO_TRY(chains.emplace_back().base, co_await archive_.load(second.header.base));
+        CO_TRY(chains.emplace_back().base, co_await repository_.load(second.header.base));
       }
     }
     chains.push_back({newest});
     const std::array fallbacks{newest.header.last_whole.point, newest.header.last_exact.point};
     for (const std::uint64_t number : fallbacks) {
       if (number == 0 || number >= oldest.header.base) continue;
-      CO_TRY(const auto last, co_await archive_.read_point(number));
-      CO_TRY(backup::Point base, co_await archive_.load(last.header.base));
+      CO_TRY(const auto last, co_await repository_.read_point(number));
+      CO_TRY(backup::Point base, co_await repository_.load(last.header.base));
       result_.oldest = {base.header.number, base.header.time};
       chains.push_back({std::move(base), number, last.header.next_pack});
     }
@@ -122,7 +122,7 @@ class Pruner {
 
   /// While the newest points lack records, old ones are all that can be restored.
   Task<Result<>> check_complete(backup::PointHeader newest) {
-    CO_TRY(const Verification found, co_await verify(archive_, VerifyDepth::newest_points));
+    CO_TRY(const Verification found, co_await verify(repository_, VerifyDepth::newest_points));
     if (found.last_good.point >= newest.last_whole.point &&
         found.last_good_exact.point >= newest.last_exact.point)
       co_return Result<>();
@@ -134,7 +134,7 @@ class Pruner {
 
   /// The newest first, so that each remaining point still has its chain.
   Task<Result<>> remove_points(const backup::Pruning& pruning) {
-    const Archive::Points& points = archive_.points();
+    const Repository::Points& points = repository_.points();
     for (auto point = points.rbegin(); point != points.rend(); ++point) {
       const bool is_kept = pruning.keeps(point->first);
       ++(is_kept ? result_.kept_points : result_.points);
@@ -142,7 +142,7 @@ class Pruner {
       result_.bytes += point->second.size;
       if (options_.is_dry_run) continue;
       if (options_.on_progress) options_.on_progress(result_.points, points.size());
-      CO_TRY(co_await archive_.remove_point(point->first));
+      CO_TRY(co_await repository_.remove_point(point->first));
     }
     co_return Result<>();
   }
@@ -151,9 +151,11 @@ class Pruner {
     result_.packs = packs.size();
     for (const ListedPack& pack : packs) result_.bytes += pack.bytes;
     if (options_.is_dry_run) co_return Result<>();
-    const auto remove = [this](const ListedPack& pack) { return archive_.remove_pack(pack.name); };
+    const auto remove = [this](const ListedPack& pack) {
+      return repository_.remove_pack(pack.name);
+    };
     const auto results =
-        co_await gather_each<Result<>>(archive_.shard().context(), std::span(packs), remove);
+        co_await gather_each<Result<>>(repository_.shard().context(), std::span(packs), remove);
     for (const Result<>& removed : results) {
       CO_TRY(removed);
     }
@@ -162,31 +164,31 @@ class Pruner {
 
   Task<Result<>> rewrite(const backup::Pruning& pruning, ListedPack pack) {
     if (!options_.is_dry_run) {
-      CO_TRY(const auto extents, co_await archive_.read_contents(pack));
-      CO_TRY(const Bytes bytes, co_await archive_.read_extents(pack, extents));
+      CO_TRY(const auto extents, co_await repository_.read_contents(pack));
+      CO_TRY(const Bytes bytes, co_await repository_.read_extents(pack, extents));
       const backup::BuiltPack smaller = pruning.rewrite(pack.name, extents, bytes);
-      CO_TRY(co_await archive_.create_pack(smaller));
+      CO_TRY(co_await repository_.create_pack(smaller));
       // Another `prune` may have stored an object with that name first.
       const ListedPack stored{smaller.name, smaller.bytes.size()};
       CO_TRY(const bool replaces, co_await is_intact(stored, "run `cairn backup prune` again"));
       if (!replaces) co_return Result<>();
-      CO_TRY(co_await archive_.remove_pack(pack.name));
+      CO_TRY(co_await repository_.remove_pack(pack.name));
       result_.bytes += pack.bytes - std::min<std::uint64_t>(smaller.bytes.size(), pack.bytes);
     }
     ++result_.rewritten_packs;
     co_return Result<>();
   }
 
-  Archive& archive_;
+  Repository& repository_;
   PruneOptions options_;
   Pruned result_;
 };
 
 }  // namespace
 
-Task<Result<Pruned>> prune(Archive& archive, PruneOptions options) {
-  Pruner pruner(archive, std::move(options));
+Task<Result<Pruned>> prune(Repository& repository, PruneOptions options) {
+  Pruner pruner(repository, std::move(options));
   co_return co_await pruner.run();
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

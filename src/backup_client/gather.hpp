@@ -10,7 +10,7 @@
 #include <cairn/base/required.hpp>
 #include <cairn/remote/concurrency.hpp>
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 /// So many requests go to a store, or to the coordinators, at once.
 inline constexpr std::size_t requests_at_once = 16;
@@ -51,4 +51,4 @@ runtime::Task<std::vector<T>> gather_each(runtime::Context& context, std::span<c
   co_return results;
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // `cairn backup verify` and `prune`. Both may run beside a writer and a restore, and may be killed
-// at any moment. REQUIRES for both: the archive's history is open.
+// at any moment. REQUIRES for both: the repository's history is open.
 #pragma once
 
 #include <set>
 
-#include <cairn/archive/archive.hpp>
 #include <cairn/backup/pruning.hpp>
+#include <cairn/backup_client/repository.hpp>
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using OnProgress = std::function<void(std::uint64_t done, std::uint64_t total)>;
 
@@ -30,7 +30,7 @@ struct Verification {
 };
 
 /// Fails only if the store does.
-runtime::Task<Result<Verification>> verify(Archive& archive, VerifyDepth depth,
+runtime::Task<Result<Verification>> verify(Repository& repository, VerifyDepth depth,
                                            OnProgress on_progress = {});
 
 struct PruneOptions {
@@ -48,6 +48,6 @@ struct Pruned {
 };
 
 /// Deletes nothing while the newest points lack a pack.
-runtime::Task<Result<Pruned>> prune(Archive& archive, PruneOptions options);
+runtime::Task<Result<Pruned>> prune(Repository& repository, PruneOptions options);
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

@@ -5,13 +5,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <cairn/archive/archive.hpp>
+#include <cairn/backup_client/repository.hpp>
 #include <cairn/base/display.hpp>
 #include <cairn/base/text.hpp>
 
 #include "gather.hpp"
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 using backup::ListedPack;
 using backup::StoredPoint;
@@ -54,16 +54,16 @@ remote::RemoteSeams with_disk(const remote::RemoteSeams& seams, runtime::Disk& d
 
 std::string_view last_part(std::string_view key) { return key.substr(key.rfind('/') + 1); }
 
-Task<Result<backup::Point>> newest_intact_of(Archive& archive) {
-  const Archive::Points& points = archive.points();
+Task<Result<backup::Point>> newest_intact_of(Repository& repository) {
+  const Repository::Points& points = repository.points();
   for (auto end = points.end(); end != points.begin();) {
     const std::uint64_t number = (--end)->first;
-    const Result<StoredPoint> last = co_await archive.read_point(number);
+    const Result<StoredPoint> last = co_await repository.read_point(number);
     if (!last && !is_damage(last.error())) co_return std::unexpected(last.error());
     if (!last) continue;
     std::vector<std::uint64_t> numbers(number + 1 - last->header.base);
     std::iota(numbers.begin(), numbers.end(), last->header.base);
-    const std::vector<Result<StoredPoint>> chain = co_await archive.read_points(numbers);
+    const std::vector<Result<StoredPoint>> chain = co_await repository.read_points(numbers);
     backup::Point point;
     for (const Result<StoredPoint>& stored : chain) {
       if (!stored && !is_damage(stored.error())) co_return std::unexpected(stored.error());
@@ -101,8 +101,8 @@ bool is_damage(const Error& error) {
   return error.code == ErrorCode::corrupt_message || runtime::is_not_found(error);
 }
 
-Archive::Archive(config::RemoteStorageConfig location, const remote::RemoteSeams& seams,
-                 std::optional<WallTime> as_of)
+Repository::Repository(config::RemoteStorageConfig location, const remote::RemoteSeams& seams,
+                       std::optional<WallTime> as_of)
     : location_(std::move(location)),
       shard_(seams.shard),
       pooled_disk_(seams.disk.isolate({.needs_pool = [] { return true; }})),
@@ -110,7 +110,7 @@ Archive::Archive(config::RemoteStorageConfig location, const remote::RemoteSeams
       store_(remote::open_store(location_, with_disk(seams, disk_))),
       as_of_(as_of) {}
 
-std::string Archive::url() const {
+std::string Repository::url() const {
   const auto* s3 = std::get_if<config::S3Location>(&location_.location);
   if (s3 == nullptr || s3->endpoint.empty()) return location_.url();
   return fmt::format("{}?endpoint={}", location_.url(), s3->endpoint);
@@ -118,7 +118,7 @@ std::string Archive::url() const {
 
 // ---- histories ----
 
-Task<Result<std::vector<std::string>>> Archive::clusters() {
+Task<Result<std::vector<std::string>>> Repository::clusters() {
   CO_TRY(const auto listed, co_await list(location_.prefix + "clusters/"));
   std::vector<std::string> ids;
   for (const remote::ListedObject& object : listed) ids.emplace_back(last_part(object.key));
@@ -129,7 +129,7 @@ Task<Result<std::vector<std::string>>> Archive::clusters() {
       "there is no backup at {}; use the URL that `cairn backup run` was given", url()));
 }
 
-Task<Result<>> Archive::open_history(std::string cluster_id) {
+Task<Result<>> Repository::open_history(std::string cluster_id) {
   CO_TRY(const std::vector<std::string> ids, co_await clusters());
   const std::string wanted =
       cluster_id.empty() && ids.size() == 1 ? ids.front() : backup::history_name(cluster_id);
@@ -149,7 +149,7 @@ Task<Result<>> Archive::open_history(std::string cluster_id) {
       "the backup at {} has no restore point; check that `cairn backup run` works", url()));
 }
 
-Task<std::string> Archive::describe_cluster(std::string cluster_id) {
+Task<std::string> Repository::describe_cluster(std::string cluster_id) {
   history_name_ = cluster_id;
   if (!co_await list_points()) co_return cluster_id;
   const Result<backup::Point> newest = co_await load_newest_intact();
@@ -159,7 +159,7 @@ Task<std::string> Archive::describe_cluster(std::string cluster_id) {
                         backup::time_text(newest->header.time));
 }
 
-Task<Result<>> Archive::begin_history(std::string cluster_id) {
+Task<Result<>> Repository::begin_history(std::string cluster_id) {
   CO_TRY(co_await create_folder());
   const std::string name = backup::history_name(cluster_id);
   history_name_ = name;
@@ -170,7 +170,7 @@ Task<Result<>> Archive::begin_history(std::string cluster_id) {
 }
 
 /// Only the last folder of the path is created: a missing parent is usually a missing mount.
-Task<Result<>> Archive::create_folder() {
+Task<Result<>> Repository::create_folder() {
   const auto* folder = std::get_if<config::FolderLocation>(&location_.location);
   if (folder == nullptr) co_return Result<>();
   const std::string parent = runtime::parent_directory(folder->path);
@@ -186,7 +186,7 @@ Task<Result<>> Archive::create_folder() {
 // ---- points ----
 
 /// A listing is empty by mistake if a writer and `prune` replace all points meanwhile.
-Task<Result<>> Archive::list_points() {
+Task<Result<>> Repository::list_points() {
   CO_TRY(auto listed, co_await list(history() + "points/"));
   if (listed.empty()) {
     CO_TRY(listed, co_await list(history() + "points/"));
@@ -198,7 +198,7 @@ Task<Result<>> Archive::list_points() {
   co_return Result<>();
 }
 
-Task<Result<bool>> Archive::have_points_changed(Points before) {
+Task<Result<bool>> Repository::have_points_changed(Points before) {
   CO_TRY(co_await list_points());
   if (points_.empty() || before.empty()) co_return false;
   const auto is_same = [](const auto& one, const auto& other) { return one.first == other.first; };
@@ -206,7 +206,7 @@ Task<Result<bool>> Archive::have_points_changed(Points before) {
                         points_.upper_bound(before.rbegin()->first), is_same);
 }
 
-Task<Result<StoredPoint>> Archive::read_point(std::uint64_t number) {
+Task<Result<StoredPoint>> Repository::read_point(std::uint64_t number) {
   const auto listed = points_.find(number);
   if (listed == points_.end()) co_return about(point_key(number), {.cause = Cause::not_found});
   const remote::ListedObject object = listed->second;
@@ -221,13 +221,13 @@ Task<Result<StoredPoint>> Archive::read_point(std::uint64_t number) {
   co_return point;
 }
 
-Task<std::vector<Result<StoredPoint>>> Archive::read_points(
+Task<std::vector<Result<StoredPoint>>> Repository::read_points(
     std::span<const std::uint64_t> numbers) {
   return gather_each<Result<StoredPoint>>(
       shard_.context(), numbers, [this](std::uint64_t number) { return read_point(number); });
 }
 
-Task<Result<backup::Point>> Archive::load(std::uint64_t number) {
+Task<Result<backup::Point>> Repository::load(std::uint64_t number) {
   CO_TRY(StoredPoint last, co_await read_point(number));
   std::vector<std::uint64_t> earlier(number - last.header.base);
   std::iota(earlier.begin(), earlier.end(), last.header.base);
@@ -243,7 +243,7 @@ Task<Result<backup::Point>> Archive::load(std::uint64_t number) {
 }
 
 /// A point that `prune` has deleted since the listing is not damaged.
-Task<Result<backup::Point>> Archive::load_newest_intact() {
+Task<Result<backup::Point>> Repository::load_newest_intact() {
   for (;;) {
     const std::uint64_t newest = points_.empty() ? 0 : points_.rbegin()->first;
     CO_TRY(backup::Point point, co_await newest_intact_of(*this));
@@ -255,7 +255,7 @@ Task<Result<backup::Point>> Archive::load_newest_intact() {
   }
 }
 
-Task<Result<std::uint64_t>> Archive::point_at(std::int64_t time) {
+Task<Result<std::uint64_t>> Repository::point_at(std::int64_t time) {
   std::vector<std::uint64_t> numbers;
   for (const auto& [number, object] : points_) numbers.push_back(number);
   std::size_t low = 0, high = numbers.size();
@@ -281,7 +281,7 @@ Task<Result<std::uint64_t>> Archive::point_at(std::int64_t time) {
                   backup::time_text(next_time), utc_text(time)));
 }
 
-Task<Result<>> Archive::create_point(std::uint64_t number, BytesView point) {
+Task<Result<>> Repository::create_point(std::uint64_t number, BytesView point) {
   const std::string key = point_key(number);
   Result<> created = co_await store_->create(key, point);
   if (!created && runtime::is_already_there(created.error())) {
@@ -294,7 +294,7 @@ Task<Result<>> Archive::create_point(std::uint64_t number, BytesView point) {
   co_return checked(created);
 }
 
-Task<Result<>> Archive::check_is_newest(std::uint64_t number) {
+Task<Result<>> Repository::check_is_newest(std::uint64_t number) {
   const std::string key = point_key(number);
   if (!points_.contains(number)) co_return about(key, {.cause = Cause::not_found});
   const remote::ObjectRange first_byte{{0, 1}, points_.at(number).size};
@@ -309,7 +309,7 @@ Task<Result<>> Archive::check_is_newest(std::uint64_t number) {
   co_return Result<>();
 }
 
-Task<Result<>> Archive::remove_point(std::uint64_t number) {
+Task<Result<>> Repository::remove_point(std::uint64_t number) {
   co_return checked(co_await store_->remove(point_key(number), 0));
 }
 
@@ -317,7 +317,7 @@ Task<Result<>> Archive::remove_point(std::uint64_t number) {
 
 /// A listing is no snapshot: it can lack both names of a pack that `prune` replaces meanwhile. The
 /// other listing has one of them.
-Task<Result<std::vector<ListedPack>>> Archive::list_packs() {
+Task<Result<std::vector<ListedPack>>> Repository::list_packs() {
   CO_TRY(const std::vector<ListedPack> first, co_await list_packs_once());
   CO_TRY(const std::vector<ListedPack> second, co_await list_packs_once());
   const auto identity = [](const ListedPack& pack) {
@@ -331,7 +331,7 @@ Task<Result<std::vector<ListedPack>>> Archive::list_packs() {
   co_return packs;
 }
 
-Task<Result<std::vector<ListedPack>>> Archive::list_packs_once() {
+Task<Result<std::vector<ListedPack>>> Repository::list_packs_once() {
   CO_TRY(const auto listed, co_await list(history() + "packs/"));
   std::vector<ListedPack> packs;
   for (const remote::ListedObject& object : listed) {
@@ -347,7 +347,7 @@ Task<Result<std::vector<ListedPack>>> Archive::list_packs_once() {
   co_return packs;
 }
 
-Task<Result<std::vector<backup::Extent>>> Archive::read_contents(ListedPack pack) {
+Task<Result<std::vector<backup::Extent>>> Repository::read_contents(ListedPack pack) {
   std::vector<backup::Extent> extents;
   Check decode = [&](BytesView bytes) -> Result<> {
     TRY(extents, backup::decode_contents(pack, bytes));
@@ -357,7 +357,7 @@ Task<Result<std::vector<backup::Extent>>> Archive::read_contents(ListedPack pack
   co_return extents;
 }
 
-Task<Result<>> Archive::visit_contents(std::span<const ListedPack> packs, Visitor visit) {
+Task<Result<>> Repository::visit_contents(std::span<const ListedPack> packs, Visitor visit) {
   const auto read = [this](const ListedPack& pack) { return read_contents(pack); };
   while (!packs.empty()) {
     const auto some = packs.first(std::min(packs.size(), requests_at_once));
@@ -373,8 +373,8 @@ Task<Result<>> Archive::visit_contents(std::span<const ListedPack> packs, Visito
   co_return Result<>();
 }
 
-Task<Result<Bytes>> Archive::read_extents(ListedPack pack,
-                                          std::span<const backup::Extent> extents) {
+Task<Result<Bytes>> Repository::read_extents(ListedPack pack,
+                                             std::span<const backup::Extent> extents) {
   const std::uint64_t first = extents.front().position;
   const tiering::ByteRange range{first, extents.back().position + extents.back().bytes - first};
   Check verify = [extents, first](BytesView bytes) -> Result<> {
@@ -387,19 +387,19 @@ Task<Result<Bytes>> Archive::read_extents(ListedPack pack,
   co_return co_await download_pack(pack, range, std::move(verify));
 }
 
-Task<Result<>> Archive::create_pack(const backup::BuiltPack& pack) {
+Task<Result<>> Repository::create_pack(const backup::BuiltPack& pack) {
   const Result<> created = co_await store_->create(pack_key(pack.name), pack.bytes);
   if (!created && runtime::is_already_there(created.error())) co_return Result<>();  // a retry
   co_return checked(created);
 }
 
-Task<Result<>> Archive::remove_pack(backup::PackName name) {
+Task<Result<>> Repository::remove_pack(backup::PackName name) {
   co_return checked(co_await store_->remove(pack_key(name), 0));
 }
 
 // ---- the store ----
 
-Task<Result<std::vector<remote::ListedObject>>> Archive::list(std::string folder) {
+Task<Result<std::vector<remote::ListedObject>>> Repository::list(std::string folder) {
   auto listing = as_of_ ? store_->list_as_of(folder, *as_of_) : store_->list(folder);
   auto listed = co_await std::move(listing);
   if (!listed) co_return in_backup_terms(listed.error());
@@ -407,7 +407,7 @@ Task<Result<std::vector<remote::ListedObject>>> Archive::list(std::string folder
 }
 
 /// A corrupt download is repeated, because the transfer may be at fault.
-Task<Result<Bytes>> Archive::download(std::string key, remote::ObjectRange range, Check check) {
+Task<Result<Bytes>> Repository::download(std::string key, remote::ObjectRange range, Check check) {
   constexpr int attempts = 3;
   if (range.range.size == 0 || range.range.size > largest_download ||
       range.range.end() > range.object_bytes)
@@ -421,26 +421,27 @@ Task<Result<Bytes>> Archive::download(std::string key, remote::ObjectRange range
   }
 }
 
-Task<Result<Bytes>> Archive::download_pack(ListedPack pack, tiering::ByteRange range, Check check) {
+Task<Result<Bytes>> Repository::download_pack(ListedPack pack, tiering::ByteRange range,
+                                              Check check) {
   downloaded_pack_bytes_ += range.size;
   const std::string key = pack_key(pack.name);
   return download(key, {range, pack.bytes, as_of_ ? pack_versions_[key] : ""}, std::move(check));
 }
 
-std::string Archive::point_key(std::uint64_t number) const {
+std::string Repository::point_key(std::uint64_t number) const {
   return fmt::format("{}points/{:012}", history(), number);
 }
 
-std::optional<std::uint64_t> Archive::point_number(const std::string& key) const {
+std::optional<std::uint64_t> Repository::point_number(const std::string& key) const {
   const auto number = text::number<std::uint64_t>(last_part(key));
   return number && key == point_key(*number) ? number : std::nullopt;
 }
 
-std::string Archive::pack_key(const backup::PackName& name) const {
+std::string Repository::pack_key(const backup::PackName& name) const {
   return fmt::format("{}packs/{}", history(), name.text());
 }
 
-std::unexpected<Error> Archive::about(std::string_view key, const Error& error) const {
+std::unexpected<Error> Repository::about(std::string_view key, const Error& error) const {
   const std::string_view name = key.substr(location_.prefix.size());
   Error named = error;
   if (runtime::is_not_found(error)) {
@@ -453,4 +454,4 @@ std::unexpected<Error> Archive::about(std::string_view key, const Error& error) 
   return in_backup_terms(std::move(named));
 }
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

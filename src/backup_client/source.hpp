@@ -8,7 +8,7 @@
 #include <cairn/client/cluster.hpp>
 #include <cairn/protocol/backup_tags.hpp>
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 /// The partitions that could not be read, by the reason.
 class Failures {
@@ -65,4 +65,4 @@ class Source {
   client::Cluster& cluster_;
 };
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client

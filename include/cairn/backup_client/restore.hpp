@@ -4,11 +4,11 @@
 // the restore may be killed at any moment, and the same request continues it. One shard.
 #pragma once
 
-#include <cairn/archive/clients.hpp>
-#include <cairn/archive/upkeep.hpp>
 #include <cairn/backup/restore_plan.hpp>
+#include <cairn/backup_client/clients.hpp>
+#include <cairn/backup_client/upkeep.hpp>
 
-namespace cairn::archive {
+namespace cairn::backup_client {
 
 struct Restoration {
   backup::Point point = {};
@@ -25,8 +25,8 @@ struct RestoreOptions {
   OnProgress on_progress = {};
 };
 
-/// Fills `restoration` as far as it gets. REQUIRES: the archive's history is open.
-runtime::Task<Result<>> restore(Archive& archive, Clients& target, RestoreOptions options,
+/// Fills `restoration` as far as it gets. REQUIRES: the repository's history is open.
+runtime::Task<Result<>> restore(Repository& repository, Clients& target, RestoreOptions options,
                                 Restoration& restoration);
 
-}  // namespace cairn::archive
+}  // namespace cairn::backup_client
