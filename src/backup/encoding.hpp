@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The encoding of a backup's values (BACKUP_FORMAT.md): zigzag varints, counted lists, and
-// structs as the sequence of their fields(). The decoder accepts any bytes, and allocates only for
-// those that it has read. Private to this module.
+// structs as their size and the sequence of their fields(). The decoder accepts any bytes, and
+// allocates only for those that it has read. Private to this module.
 #pragma once
 
-#include <cairn/backup/state.hpp>
+#include <cairn/backup/pack.hpp>
+#include <cairn/backup/point.hpp>
 #include <cairn/base/crc32c.hpp>
 #include <cairn/base/result.hpp>
 #include <cairn/base/varint.hpp>
@@ -14,8 +15,50 @@ namespace cairn::backup {
 template <class T>
 concept HasFields = requires(T& value) { value.fields(); };
 
+/// In format 1, a struct has no size, and only this number of its first fields.
+template <class T>
+inline constexpr std::size_t format_1_fields = 0;
+template <>
+inline constexpr std::size_t format_1_fields<PointHeader> = 14;
+template <>
+inline constexpr std::size_t format_1_fields<Changes> = 11;
+template <>
+inline constexpr std::size_t format_1_fields<Topic> = 6;
+template <>
+inline constexpr std::size_t format_1_fields<Copy> = 11;
+template <>
+inline constexpr std::size_t format_1_fields<OffsetKey> = 4;
+template <>
+inline constexpr std::size_t format_1_fields<GroupOffset> = 4;
+template <>
+inline constexpr std::size_t format_1_fields<Acl> = 7;
+template <>
+inline constexpr std::size_t format_1_fields<Credential> = 2;
+template <>
+inline constexpr std::size_t format_1_fields<LastSeen> = 2;
+template <>
+inline constexpr std::size_t format_1_fields<Loss> = 4;
+template <>
+inline constexpr std::size_t format_1_fields<Extent> = 7;
+template <>
+inline constexpr std::size_t format_1_fields<AbortedTransaction> = 3;
+
+/// Calls `visit` for each field of a struct that the format has.
+template <class T, class Visit>
+void for_each_field(T& value, Format format, Visit visit) {
+  std::size_t left = format == Format::one ? format_1_fields<std::remove_const_t<T>> : SIZE_MAX;
+  const auto visit_if_present = [&](auto& field) {
+    if (left == 0) return;
+    --left;
+    visit(field);
+  };
+  std::apply([&](auto&... field) { (visit_if_present(field), ...); }, value.fields());
+}
+
 class Encoder {
  public:
+  explicit Encoder(Format format) : format_(format) {}
+
   template <class... T>
   void write(const T&... values) {
     (put(values), ...);
@@ -57,16 +100,27 @@ class Encoder {
   }
   template <HasFields T>
   void put(const T& value) {
-    std::apply([this](const auto&... field) { this->write(field...); }, value.fields());
+    const auto put_field = [this](const auto& field) { this->write(field); };
+    if (format_ == Format::one) return for_each_field(value, format_, put_field);
+    Bytes before = std::exchange(bytes_, {});
+    for_each_field(value, format_, put_field);
+    const Bytes fields = std::exchange(bytes_, std::move(before));
+    put_bytes(fields);
   }
 
+  Format format_;
   Bytes bytes_;
+};
+
+struct Frame {
+  Format format = Format::two;
+  BytesView body = {};
 };
 
 /// After a failure it reads only zeros.
 class Decoder {
  public:
-  explicit Decoder(BytesView bytes) : rest_(bytes) {}
+  explicit Decoder(const Frame& frame) : format_(frame.format), rest_(frame.body) {}
 
   template <class... T>
   void read(T&... values) {
@@ -134,19 +188,27 @@ class Decoder {
       rows.insert(rows.end(), std::move(row));
     }
   }
+  /// Fields that the writer did not know keep their defaults, and unknown ones are skipped.
   template <HasFields T>
   void get(T& value) {
-    std::apply([this](auto&... field) { this->read(field...); }, value.fields());
+    if (format_ == Format::one)
+      return for_each_field(value, format_, [this](auto& field) { this->read(field); });
+    Decoder fields({format_, counted_bytes()});
+    for_each_field(value, format_, [&fields](auto& field) {
+      if (!fields.rest_.empty()) fields.read(field);
+    });
+    require(fields.is_good_);
   }
 
+  Format format_;
   BytesView rest_;
   bool is_good_ = true;
 };
 
 /// Puts the magic text and the format before the body, and a checksum after it.
-Bytes seal(std::string_view magic, BytesView body);
-/// The body. corrupt_message, or unsupported_version for a later format.
-Result<BytesView> unseal(std::string_view magic, BytesView bytes);
+Bytes seal(std::string_view magic, const Frame& frame);
+/// corrupt_message, or unsupported_version for a later format.
+Result<Frame> unseal(std::string_view magic, BytesView bytes);
 
 inline std::unexpected<Error> malformed() {
   return fail(ErrorCode::corrupt_message, "its content is malformed");

@@ -21,17 +21,19 @@ void clear_for(Bytes& buffer, std::size_t bytes) {
 }  // namespace
 
 std::string PackName::text() const {
-  return fmt::format("{:012}-{:016x}-{}-{}", number, session, generation, contents_bytes);
+  return fmt::format("{:012}-{:016x}-{}-{}{}", number, session, generation, contents_bytes,
+                     merged == 0 ? "" : fmt::format("-{}", merged));
 }
 
 std::optional<PackName> PackName::parse(std::string_view text) {
-  const std::vector<std::string_view> parts = text::split(text, '-');
-  if (parts.size() != 4) return std::nullopt;
+  std::vector<std::string_view> parts = text::split(text, '-');
+  parts.resize(5);
   const PackName name{.number = text::number<std::uint64_t>(parts[0]).value_or(0),
                       .session = text::number<std::uint64_t>(parts[1], 16).value_or(0),
                       .generation = text::number<std::uint32_t>(parts[2]).value_or(0),
-                      .contents_bytes = text::number<std::uint32_t>(parts[3]).value_or(0)};
-  return name.text() == text ? std::optional(name) : std::nullopt;
+                      .contents_bytes = text::number<std::uint32_t>(parts[3]).value_or(0),
+                      .merged = text::number<std::uint64_t>(parts[4]).value_or(0)};
+  return name.text() == text && name.merged <= name.number ? std::optional(name) : std::nullopt;
 }
 
 std::optional<std::uint64_t> session_at(const Rows<std::uint64_t, std::uint64_t>& sessions,
@@ -46,11 +48,13 @@ bool belongs_to(const Rows<std::uint64_t, std::uint64_t>& sessions, const PackNa
 }
 
 Result<std::vector<Extent>> decode_contents(const ListedPack& pack, BytesView bytes) {
-  TRY(const BytesView body, unseal(pack_magic, bytes));
+  TRY(const Frame frame, unseal(pack_magic, bytes));
   PackName own{.contents_bytes = static_cast<std::uint32_t>(bytes.size())};
   std::vector<Extent> extents;
-  Decoder decoder(body);
-  decoder.read(own.number, own.session, own.generation, extents);
+  Decoder decoder(frame);
+  decoder.read(own.number, own.session, own.generation);
+  if (frame.format != Format::one) decoder.read(own.merged);
+  decoder.read(extents);
   if (!decoder.is_complete()) return malformed();
   if (own != pack.name)
     return fail(ErrorCode::corrupt_message, "it was written under another name");
@@ -83,10 +87,14 @@ void PackBuilder::add(Extent extent, BytesView batches) {
 }
 
 BuiltPack PackBuilder::finish(PackName name, Bytes spare) {
-  Encoder body;
-  body.write(name.number, name.session, name.generation, parts_.size());
+  // `prune` also rewrites packs beside a writer that reads only format 1.
+  const Format format = name.merged == 0 ? Format::one : Format::two;
+  Encoder body(format);
+  body.write(name.number, name.session, name.generation);
+  if (format != Format::one) body.write(name.merged);
+  body.write(parts_.size());
   for (const auto& [copy, part] : parts_) body.write(part.extent);
-  const Bytes contents = seal(pack_magic, body.bytes());
+  const Bytes contents = seal(pack_magic, {format, body.bytes()});
   name.contents_bytes = static_cast<std::uint32_t>(contents.size());
   BuiltPack pack{.name = name, .bytes = std::move(spare)};
   clear_for(pack.bytes, contents.size() + batches_.size());

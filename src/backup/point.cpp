@@ -22,8 +22,8 @@ bool is_sound(const PointHeader& header) {
          is_time(header.time) && is_time(header.last_exact.time) && is_time(header.last_whole.time);
 }
 
-bool is_sound(const Changes& changes) {
-  return std::ranges::all_of(changes.copies, [](const auto& row) {
+bool is_sound(const ChangedRows<TopicPartition, Copy>& copies) {
+  return std::ranges::all_of(copies, [](const auto& row) {
     const std::optional<Copy>& copy = row.second;
     return !copy || (copy->start >= Offset(0) && copy->start <= copy->end && is_time(copy->begun));
   });
@@ -45,17 +45,18 @@ std::string history_name(std::string cluster_id) {
 }
 
 Bytes encode_point(const PointHeader& header, const Changes& changes) {
-  Encoder body;
+  Encoder body(Format::two);
   body.write(header, changes);
-  return seal(point_magic, body.bytes());
+  return seal(point_magic, {Format::two, body.bytes()});
 }
 
 Result<StoredPoint> decode_point(BytesView bytes) {
-  TRY(const BytesView body, unseal(point_magic, bytes));
-  StoredPoint point{.checksum = crc32c(body), .bytes = bytes.size()};
-  Decoder decoder(body);
+  TRY(const Frame frame, unseal(point_magic, bytes));
+  StoredPoint point{.checksum = crc32c(frame.body), .bytes = bytes.size(), .format = frame.format};
+  Decoder decoder(frame);
   decoder.read(point.header, point.changes);
-  if (!decoder.is_complete() || !is_sound(point.header) || !is_sound(point.changes))
+  if (!decoder.is_complete() || !is_sound(point.header) || !is_sound(point.changes.copies) ||
+      !is_sound(point.changes.renewals))
     return malformed();
   return point;
 }

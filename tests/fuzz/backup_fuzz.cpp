@@ -14,9 +14,9 @@ namespace cairn::backup {
 namespace {
 
 /// With the right checksum, so that the fuzzer reaches the content.
-Bytes sealed(std::string_view magic, BytesView body) {
+Bytes sealed(std::string_view magic, Format format, BytesView body) {
   Bytes bytes = to_bytes(magic);
-  bytes.push_back(std::byte{1});
+  bytes.push_back(static_cast<std::byte>(format));
   append(bytes, body);
   const std::uint32_t checksum = crc32c(bytes);
   bytes.resize(bytes.size() + sizeof checksum);
@@ -53,8 +53,10 @@ void read_batches(BytesView batches) {
 
 void read_everything(BytesView bytes) {
   read_point(bytes);
-  read_point(sealed("CAIRNPNT", bytes));
-  read_pack(sealed("CAIRNPCK", bytes));
+  for (const Format format : {Format::one, Format::two}) {
+    read_point(sealed("CAIRNPNT", format, bytes));
+    read_pack(sealed("CAIRNPCK", format, bytes));
+  }
   read_batches(fuzz::with_checksums(bytes));
   (void)PackName::parse(as_text(bytes));
   (void)ImportMark::parse(as_text(bytes));

@@ -36,7 +36,9 @@ struct PackName {
   std::uint64_t session = 0;     // random for each run of a writer, so names never collide
   std::uint32_t generation = 0;  // rises with each rewrite by `prune`
   std::uint32_t contents_bytes = 0;
+  std::uint64_t merged = 0;  // it also replaces this many packs before `number`
 
+  std::uint64_t first() const { return number - merged; }
   std::string text() const;
   static std::optional<PackName> parse(std::string_view text);
   bool operator==(const PackName&) const = default;

@@ -44,6 +44,7 @@ struct StoredPoint {
   Changes changes = {};
   std::uint32_t checksum = 0;
   std::size_t bytes = 0;
+  Format format = Format::two;
 };
 
 /// So many points at most are read for one restore.

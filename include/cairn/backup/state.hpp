@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a backup knows of a cluster at a restore point, apart from the records. The order of the
-// tables and of each struct's fields() is format 1 (BACKUP_FORMAT.md). Values; pure.
+// tables and of each struct's fields() is stored (BACKUP_FORMAT.md), so a new one goes at the end.
+// Values; pure.
 #pragma once
 
 #include <map>
@@ -13,6 +14,8 @@
 #include <cairn/base/ids.hpp>
 
 namespace cairn::backup {
+
+enum class Format : std::uint8_t { one = 1, two = 2 };
 
 using Settings = std::map<std::string, std::string>;
 /// Names one copy of a partition. A partition that is copied anew gets another.
@@ -142,11 +145,13 @@ struct Tables {
   Table<ConfigResource, Settings> configs = {};
   Table<std::pair<std::string, TopicId>, LastSeen> deleted_topics = {};
   Table<CopyId, Loss> losses = {};
+  /// New copies that grow beside those in `copies`, and replace them when they have caught up.
+  Table<TopicPartition, Copy> renewals = {};
 
   auto fields(this auto& self) {
     return std::tie(self.topics, self.copies, self.sessions, self.offsets, self.share_starts,
                     self.acls, self.quotas, self.users, self.configs, self.deleted_topics,
-                    self.losses);
+                    self.losses, self.renewals);
   }
   bool operator==(const Tables&) const = default;
 };
