@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <algorithm>
-
+#include <cairn/protocol/int64_tag.hpp>
 #include <cairn/replication/corruption_notice.hpp>
 
 namespace cairn::replication {
@@ -11,17 +10,13 @@ constexpr std::uint32_t first_corrupt_tag = 10'001;
 }  // namespace
 
 void set_first_corrupt(protocol::FetchResponse::PartitionData& partition, Offset offset) {
-  Bytes data(sizeof(std::int64_t));
-  store_big_endian(data.data(), offset.value());
-  partition.unknown_tags.push_back({first_corrupt_tag, std::move(data)});
+  protocol::set_int64_tag(partition.unknown_tags, first_corrupt_tag, offset.value());
 }
 
 std::optional<Offset> first_corrupt_of(const protocol::FetchResponse::PartitionData& partition) {
-  const auto tags = partition.unknown_tags.view();
-  const auto found = std::ranges::find(tags, first_corrupt_tag, &protocol::UnknownTag::tag);
-  if (found == tags.end()) return std::nullopt;
-  if (found->data.size() != sizeof(std::int64_t)) return Offset(0);
-  return Offset(load_big_endian<std::int64_t>(found->data.data()));
+  if (!protocol::has_tag(partition.unknown_tags, first_corrupt_tag)) return std::nullopt;
+  // An invalid notice still reports corruption, which may then begin anywhere.
+  return Offset(protocol::int64_tag_of(partition.unknown_tags, first_corrupt_tag).value_or(0));
 }
 
 }  // namespace cairn::replication

@@ -3,34 +3,28 @@
 // It is empty in the request. Pure.
 #pragma once
 
-#include <algorithm>
 #include <optional>
 
 #include <cairn/base/time.hpp>
-#include <cairn/protocol/unknown_tags.hpp>
+#include <cairn/protocol/int64_tag.hpp>
 
 namespace cairn::protocol {
 
 inline constexpr std::uint32_t clock_tag = 10000;
 
 inline void request_clock(UnknownTags& tags) { tags.push_back({clock_tag, {}}); }
-inline bool requests_clock(const UnknownTags& tags) {
-  return std::ranges::count(tags, clock_tag, &UnknownTag::tag) > 0;
-}
+inline bool requests_clock(const UnknownTags& tags) { return has_tag(tags, clock_tag); }
 
 inline void set_clock(UnknownTags& tags, WallTime time) {
-  Bytes data(sizeof(std::int64_t));
-  store_big_endian(data.data(), to_timestamp(time));
-  tags.push_back({clock_tag, std::move(data)});
+  set_int64_tag(tags, clock_tag, to_timestamp(time));
 }
 
 /// Null if the tag is missing or invalid.
 inline std::optional<WallTime> clock_of(const UnknownTags& tags) {
   constexpr std::int64_t latest_ms = std::int64_t{1} << 48;  // differences must not overflow
-  const auto found = std::ranges::find(tags, clock_tag, &UnknownTag::tag);
-  if (found == tags.end() || found->data.size() != sizeof(std::int64_t)) return std::nullopt;
-  const auto ms = load_big_endian<std::int64_t>(found->data.data());
-  return ms >= 0 && ms < latest_ms ? std::optional(from_timestamp(ms)) : std::nullopt;
+  const std::optional<std::int64_t> ms = int64_tag_of(tags, clock_tag);
+  if (!ms || *ms < 0 || *ms >= latest_ms) return std::nullopt;
+  return from_timestamp(*ms);
 }
 
 }  // namespace cairn::protocol
