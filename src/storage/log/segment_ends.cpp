@@ -8,21 +8,12 @@
 #include "segment_walk.hpp"
 
 namespace cairn::storage {
-namespace {
 
-struct SegmentEnd {
-  std::uint64_t position = 0;
-  Offset next;
-};
-
-/// Without a valid offset index, it reads the whole segment.
-runtime::Task<Result<SegmentEnd>> find_segment_end(const PartitionLog& log, Segment& segment) {
+runtime::Task<Result<SegmentEnd>> find_segment_end(Environment& environment, std::string directory,
+                                                   Segment& segment, std::uint64_t from) {
   if (segment.size == 0) co_return SegmentEnd{.next = segment.base_offset};
-  const std::string directory = log.files().directory();
-  const Result<std::uint64_t> indexed = co_await segment.last_indexed_position(directory);
   CO_TRY(auto file, co_await segment.file(directory));
-  SegmentWalk walk(log.environment(), std::move(file), segment.base_offset, indexed.value_or(0),
-                   segment.size);
+  SegmentWalk walk(environment, std::move(file), segment.base_offset, from, segment.size);
   for (bool more = true; more;) {
     CO_TRY(const auto batch, co_await walk.next_whole());
     more = batch.has_value();
@@ -30,11 +21,13 @@ runtime::Task<Result<SegmentEnd>> find_segment_end(const PartitionLog& log, Segm
   co_return SegmentEnd{walk.position(), walk.next_offset()};
 }
 
-}  // namespace
-
 runtime::Task<Result<>> check_segment_end(PartitionLog& log, std::shared_ptr<Segment> segment) {
   const std::uint64_t generation = log.generation();
-  const Result<SegmentEnd> end = co_await find_segment_end(log, *segment);
+  const std::string directory = log.files().directory();
+  // Without a valid offset index, the whole segment is read.
+  const Result<std::uint64_t> indexed = co_await segment->last_indexed_position(directory);
+  const Result<SegmentEnd> end =
+      co_await find_segment_end(log.environment(), directory, *segment, indexed.value_or(0));
   CO_TRY(log.usable());
   const LogFiles::Segments& segments = log.files().segments();
   const std::size_t successor = log.files().index_of(segment->base_offset) + 1;

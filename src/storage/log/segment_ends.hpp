@@ -8,6 +8,16 @@
 
 namespace cairn::storage {
 
+/// Where the whole batches of a segment end. Below the segment's size, it is corrupt.
+struct SegmentEnd {
+  std::uint64_t position = 0;
+  Offset next;
+};
+
+/// Reads the segment from `from`, the position of a batch.
+runtime::Task<Result<SegmentEnd>> find_segment_end(Environment& environment, std::string directory,
+                                                   Segment& segment, std::uint64_t from);
+
 /// Reads only the last batches of an intact segment, and runs beside the writer.
 /// offset_not_available: the segment changed meanwhile.
 runtime::Task<Result<>> check_segment_end(PartitionLog& log, std::shared_ptr<Segment> segment);

@@ -8,7 +8,7 @@
 
 #include "log/lost_segment.hpp"
 #include "log/saved_start.hpp"
-#include "log/segment_walk.hpp"
+#include "log/segment_ends.hpp"
 #include "recovery_checks.hpp"
 
 namespace cairn::storage {
@@ -95,11 +95,18 @@ runtime::Task<Result<>> MissingSegments::find_after(std::shared_ptr<Segment> seg
   CO_TRY(const std::set<Offset> lost, co_await lost_bases_between(base, next));
   const bool has_shrunk = segment->size < listed_size(base);
   if (lost.empty() && segment->size > 0 && !has_shrunk) co_return Result<>();
-  CO_TRY(const std::optional<Offset> end, co_await end_of_batches(segment));
-  if (!end || *end >= next) co_return Result<>();
+  CO_TRY(const SegmentEnd end,
+         co_await find_segment_end(environment_, files_.directory(), *segment, 0));
+  segment->close_file();
+  if (end.position != segment->size) {
+    segment->damage.needs_check = true;  // its repair covers all offsets up to its successor
+    co_return Result<>();
+  }
+  if (end.next >= next) co_return Result<>();
   CO_TRY(const Offset indexed, co_await last_indexed_offset(base));
-  if (indexed >= *end || (has_shrunk && is_list_current_)) co_return co_await add_placeholder(*end);
-  const auto first = lost.lower_bound(*end);
+  if (indexed >= end.next || (has_shrunk && is_list_current_))
+    co_return co_await add_placeholder(end.next);
+  const auto first = lost.lower_bound(end.next);
   if (first == lost.end()) co_return Result<>();
   co_return co_await add_placeholder(*first);
 }
@@ -135,22 +142,6 @@ runtime::Task<Result<Offset>> MissingSegments::last_indexed_offset(Offset base) 
     last = std::max(last, entry->offset);
   }
   co_return last;
-}
-
-/// Nothing if the segment is corrupt. Its repair then covers all offsets up to its successor.
-runtime::Task<Result<std::optional<Offset>>> MissingSegments::end_of_batches(
-    std::shared_ptr<Segment> segment) {
-  if (segment->size == 0) co_return segment->base_offset;
-  CO_TRY(auto file, co_await segment->file(files_.directory()));
-  SegmentWalk walk(environment_, std::move(file), segment->base_offset, 0, segment->size);
-  for (bool more = true; more;) {
-    CO_TRY(const auto batch, co_await walk.next_whole());
-    more = batch.has_value();
-  }
-  segment->close_file();
-  if (walk.is_complete()) co_return walk.next_offset();
-  segment->damage.needs_check = true;
-  co_return std::nullopt;
 }
 
 runtime::Task<Result<Bytes>> MissingSegments::read_if_present(std::string name) {

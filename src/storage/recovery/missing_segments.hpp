@@ -31,7 +31,6 @@ class MissingSegments {
   runtime::Task<Result<>> find_after(std::shared_ptr<Segment> segment, Offset next);
   runtime::Task<Result<std::set<Offset>>> lost_bases_between(Offset base, Offset next);
   runtime::Task<Result<Offset>> last_indexed_offset(Offset base);
-  runtime::Task<Result<std::optional<Offset>>> end_of_batches(std::shared_ptr<Segment> segment);
   runtime::Task<Result<Bytes>> read_if_present(std::string name);
   runtime::Task<Result<>> add_placeholder(Offset base);
   runtime::Task<Result<>> record_ranges();
