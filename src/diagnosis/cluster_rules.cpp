@@ -33,7 +33,8 @@ void add_no_controller(Examination& exam, const Problem& problem) {
     finding.evidence.push_back(fmt::format("broker {} cannot be reached: {}", id, why));
   }
   finding.evidence.emplace_back(
-      "retention and compaction wait until a majority of the controllers runs, or a disk is full");
+      "retention and compaction wait until a majority of the controllers runs, or a disk has "
+      "used half of its free space");
   exam.add(std::move(finding));
 }
 

@@ -17,7 +17,7 @@ runtime::Task<bool> MetadataConfirmation::confirm() {
   if (std::exchange(is_current_, is_current) && !is_current) {
     logging::warn(
         "retention and compaction wait until the active controller confirms the topics' settings, "
-        "or a log directory is full; see `cairn cluster quorum`");
+        "or a log directory has used half of its free space; see `cairn cluster quorum`");
   }
   co_return is_current;
 }

@@ -117,6 +117,14 @@ runtime::Task<bool> DirectoryHealth::is_full(runtime::Disk& disk) {
   co_return left == 0 || refuses_clients();
 }
 
+runtime::Task<bool> DirectoryHealth::can_postpone_deletions(runtime::Disk& disk) {
+  const std::uint64_t left = co_await room(disk);
+  // An unknown size must not become the measure of the later ones.
+  if (!room_at_postponement_ || *room_at_postponement_ == UINT64_MAX) room_at_postponement_ = left;
+  const std::uint64_t needed = MUTANT("FLD1") ? 0 : *room_at_postponement_ / 2;
+  co_return left > needed && !refuses_clients();
+}
+
 void DirectoryHealth::refuse_clients(Instant now) {
   if (!refused_at_) refused_at_ = now;
   if (on_full) on_full();

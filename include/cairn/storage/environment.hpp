@@ -114,6 +114,12 @@ class DirectoryHealth {
   void admit_clients(Instant now);
   bool refuses_clients() const { return refused_at_.has_value(); }
 
+  /// Whether retention and compaction may go on waiting for a controller: until half of the room
+  /// is used that the directory had at the first call.
+  runtime::Task<bool> can_postpone_deletions(runtime::Disk& disk);
+  bool has_postponed_deletions() const { return room_at_postponement_.has_value(); }
+  void resume_deletions() { room_at_postponement_.reset(); }
+
   /// Bounds flushes in parallel: begin before, end after. False: the task was cancelled.
   runtime::Task<bool> begin_flush();
   void end_flush();
@@ -124,6 +130,7 @@ class DirectoryHealth {
   runtime::Latch failed_;
   runtime::Space space_;  // when it was last asked for
   std::optional<Instant> refused_at_;
+  std::optional<std::uint64_t> room_at_postponement_;
   int flushing_ = 0;
   runtime::Event flush_ended_;
 };

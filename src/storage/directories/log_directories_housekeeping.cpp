@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Periodic background work on the logs: checkpoints, retention, producer expiry and disk checks.
 // Its cost is proportional to what has changed, plus a small amount per log (log_row.hpp).
+#include <algorithm>
 #include <numeric>
 
 #include <cairn/base/log.hpp>
@@ -38,6 +39,16 @@ runtime::Task<> repeat(runtime::Clock& clock, std::chrono::milliseconds first,
     if (every <= std::chrono::milliseconds::zero()) co_return;
     going = co_await clock.sleep_for(std::min(every, longest));
   }
+}
+
+/// Returns true if deletions have waited for a controller, and one responds now.
+runtime::Task<bool> end_postponement(Environment& environment,
+                                     std::vector<LogDirectory*> directories) {
+  const auto waits = [](const LogDirectory* one) { return one->health.has_postponed_deletions(); };
+  if (std::ranges::none_of(directories, waits)) co_return false;
+  if (!co_await environment.confirm_metadata()) co_return false;
+  for (LogDirectory* directory : directories) directory->health.resume_deletions();
+  co_return true;
 }
 
 }  // namespace
@@ -133,7 +144,8 @@ runtime::Task<> LogDirectories::apply_retention() {
 }
 
 /// Detects a removed directory, whose open files would still accept writes and lose them. A full
-/// directory does not wait for the retention check interval or for file.delete.delay.ms.
+/// directory does not wait for the retention check interval or for file.delete.delay.ms. Neither
+/// does one that has filled while retention waited for a controller.
 runtime::Task<> LogDirectories::check_directories() {
   environment_.release_unused_buffers();  // on this timer, so that an idle node has no other
   std::vector<std::string> full;
@@ -141,7 +153,7 @@ runtime::Task<> LogDirectories::check_directories() {
     if (!co_await directory->check_in_place()) continue;
     if (co_await directory->check_space()) full.push_back(directory->path);
   }
-  if (!full.empty()) co_await apply_retention();
+  if (co_await end_postponement(environment_, all()) || !full.empty()) co_await apply_retention();
   for (const std::string& path : full) environment_.deletes.hasten(path, delete_delay_when_full);
 }
 

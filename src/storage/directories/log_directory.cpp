@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/log/names.hpp>
 
 #include "ballast.hpp"
@@ -145,7 +146,9 @@ runtime::Task<bool> LogDirectory::check_space() {
   const bool is_full = room == 0 || health.refuses_clients();
   if (room > 0) health.admit_clients(environment_.clock.now());
   if (!is_full && share_.is_first()) co_await restore_ballast(environment_, health);
-  co_return is_full;
+  if (is_full || !health.has_postponed_deletions() || MUTANT("FLD2")) co_return is_full;
+  const bool can_wait = co_await health.can_postpone_deletions(environment_.disk);
+  co_return !can_wait;
 }
 
 runtime::Task<> LogDirectory::read_listed() {

@@ -87,7 +87,8 @@ class LogDirectory {
   void configure(const config::LogConfig& config, std::chrono::milliseconds file_delete_delay);
   /// Disposes of a listed partition that the metadata does not assign to this broker.
   runtime::Task<> dispose_of(ReplicaDisposal::Unknown unknown, DeletedTopics& deleted);
-  /// The periodic check of the disk. Returns true if it is full.
+  /// The periodic check of the disk. Returns true if it needs space at once: it is full, or has
+  /// filled while deletions waited for a controller.
   runtime::Task<bool> check_space();
 
   const std::string path;

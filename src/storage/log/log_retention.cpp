@@ -181,6 +181,7 @@ runtime::Task<Result<std::size_t>> PartitionLog::Retention::run_checked(Partitio
       if (checked) continue;
       if (checked.error().code == ErrorCode::offset_not_available) co_return std::size_t{0};
       CO_TRY(log.usable());
+      if (runtime::is_no_space(checked.error())) co_return std::unexpected(checked.error());
       co_return log.poison(checked.error(), "retention");
     }
     if (!co_await may_delete_by_settings(log)) co_return std::size_t{0};

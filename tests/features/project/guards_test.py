@@ -342,6 +342,8 @@ GUARDS = {
     "SEG12": Guard("retention checks the end of a loaded segment before it relies on it", "storage", "RetentionEvidence.*_SEG12"),
     "SEG13": Guard("a corrupt segment expires only with its successor", "storage", "RetentionEvidence.*_SEG13"),
     "X9": Guard("retention and compaction wait for current settings", "storage", "RetentionEvidence.*_X9"),
+    "FLD1": Guard("retention stops waiting for a controller before the disk is full", "storage", "PostponedRetention.*_FLD1"),
+    "FLD2": Guard("retention that has waited then frees the space at once", "storage", "PostponedRetention.*_FLD2"),
     "X10": Guard("without uploads, local segments expire only after the remote ones", "storage", "TieredLog.*_X10"),
     "X6": Guard("a withheld replica follows changes of its retention", "partition", "ReplicaRemoval.*_X6"),
     "X7": Guard("a forward step of the wall clock expires no records at once", "storage", "ClockStep.*_X7"),
