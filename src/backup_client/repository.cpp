@@ -49,7 +49,11 @@ Result<> check_prefix(std::string_view prefix) {
 }
 
 remote::RemoteSeams with_disk(const remote::RemoteSeams& seams, runtime::Disk& disk) {
-  return {seams.shard, disk, seams.http, seams.environment, seams.part_bytes, seams.identify_file};
+  constexpr remote::SettingNames names{.url = "the backup's URL",
+                                       .ca_file = "AWS_CA_BUNDLE",
+                                       .instance_metadata = "add --instance-metadata"};
+  return {seams.shard,         disk, seams.http, seams.environment, seams.part_bytes,
+          seams.identify_file, names};
 }
 
 std::string_view last_part(std::string_view key) { return key.substr(key.rfind('/') + 1); }

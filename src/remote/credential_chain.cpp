@@ -95,9 +95,9 @@ runtime::Task<Result<FoundCredentials>> CredentialChain::find() {
   const bool is_disabled = text::parse_boolean(variable("AWS_EC2_METADATA_DISABLED")) == true;
   if (location_.uses_instance_metadata && !is_disabled)
     co_return from_source(co_await ask_instance(), "the instance metadata");
-  co_return store_failure(
-      "there are no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or on EC2 "
-      "cairn.remote.storage.instance.metadata.enable=true");
+  co_return store_failure(fmt::format(
+      "there are no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or on EC2 {}",
+      seams_.setting_names.instance_metadata));
 }
 
 runtime::Task<CredentialChain::Found> CredentialChain::assume_role() {

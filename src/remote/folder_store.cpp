@@ -2,7 +2,9 @@
 // An ObjectStore in a folder: a key is a path below it. The folder itself is never created, because
 // its absence usually means that a mount is missing.
 #include <algorithm>
+#include <set>
 
+#include <cairn/base/mutant.hpp>
 #include <cairn/base/text.hpp>
 
 #include "stores.hpp"
@@ -13,7 +15,10 @@ namespace {
 class FolderStore final : public ObjectStore {
  public:
   FolderStore(std::string root, const RemoteSeams& seams)
-      : root_(std::move(root)), disk_(seams.disk), clock_(seams.shard.clock()) {
+      : root_(std::move(root)),
+        url_setting_(seams.setting_names.url),
+        disk_(seams.disk),
+        shard_(seams.shard) {
     while (root_.size() > 1 && root_.ends_with('/')) root_.pop_back();
   }
 
@@ -41,25 +46,40 @@ class FolderStore final : public ObjectStore {
     CO_TRY(co_await check_root());
     CO_TRY(checked(co_await disk_.create_directory(runtime::parent_directory(path))));
     CO_TRY(co_await write(partial(path), size, std::move(source)));
-    co_return co_await publish(partial(path), path);
+    CO_TRY(checked(co_await disk_.rename(partial(path), path)));
+    co_return co_await sync_parents(path);
   }
 
-  /// The writers of a folder take turns with one partial file, so a killed one leaves only that.
+  /// Each call has a partial file of its own, so a suspended process delays no other.
   runtime::Task<Result<>> create(std::string key, BytesView content) override {
+    constexpr int attempts = 3;
     CO_TRY(const std::string path, path_of(key));
     CO_TRY(co_await check_root());
     const std::string folder = runtime::parent_directory(path);
     CO_TRY(checked(co_await disk_.create_directory(folder)));
-    CO_TRY(const auto turn, co_await lock(partial(folder + "/lock")));
+    // A process that is killed again and again must not fill the disk. An upload needs no success.
+    if (cleaned_folders_.insert(folder).second && !MUTANT("FLD4"))
+      (void)co_await remove_uploads(folder);
     const auto status = co_await disk_.stat(path);
     if (!status) co_return failure(status.error());
     if (status->exists) co_return existing_object();
-    const std::string unfinished = partial(folder + "/upload");
-    CO_TRY(checked(co_await disk_.remove_all(unfinished)));
-    const Result<> written = co_await write_private(unfinished, content);
-    if (written) co_return co_await publish(unfinished, path);
-    (void)co_await disk_.remove(unfinished);  // a full disk needs the space for `prune`
-    co_return checked(written);
+    Result<> uploaded;
+    for (int attempt = 0; attempt < attempts; ++attempt) {
+      uploaded = co_await upload(path, content);
+      // Another process may have taken the partial file for a leftover.
+      if (uploaded || !runtime::is_not_found(uploaded.error()) || MUTANT("FLD5")) break;
+    }
+    if (!uploaded && runtime::is_already_there(uploaded.error())) co_return existing_object();
+    if (code_of(uploaded) == ErrorCode::request_timed_out) co_return uploaded;  // cancelled
+    CO_TRY(checked(uploaded));
+    co_return co_await sync_parents(path);
+  }
+
+  runtime::Task<Result<>> remove_unfinished(std::string folder) override {
+    if (folder.ends_with('/')) folder.pop_back();
+    CO_TRY(std::string path, path_of(folder));
+    CO_TRY(co_await check_root());
+    co_return checked(co_await remove_uploads(std::move(path)));
   }
 
   /// Writers that shared a partial file would mix their bytes.
@@ -112,6 +132,8 @@ class FolderStore final : public ObjectStore {
   /// Files are flushed in small steps, because the folder may share a device with the logs.
   static constexpr std::uint64_t step = std::uint64_t{1} << 20;
   static constexpr const char* partial_suffix = ".partial";
+  /// Cairn 0.4.0 writes every object to upload.partial, which has this prefix too.
+  static constexpr const char* upload_prefix = "upload.";
   static std::string partial(const std::string& path) { return path + partial_suffix; }
 
   /// Custom metadata can name any key.
@@ -139,7 +161,7 @@ class FolderStore final : public ObjectStore {
     co_return store_failure(
         fmt::format("the folder {} does not exist; mount or create it, or "
                     "correct {}",
-                    root_, config::remote_url_key));
+                    root_, url_setting_));
   }
 
   runtime::Task<Result<>> write(std::string path, std::uint64_t size, Source source) {
@@ -166,28 +188,62 @@ class FolderStore final : public ObjectStore {
     co_return co_await file->sync_behind();
   }
 
+  runtime::Task<Result<>> upload(std::string path, BytesView content) {
+    const std::string name = partial(fmt::format("{}{:016x}", upload_prefix, shard_.random()()));
+    const std::string unfinished = fmt::format("{}/{}", runtime::parent_directory(path), name);
+    own_uploads_.insert(name);
+    Result<> done = co_await write_private(unfinished, content);
+    if (done) done = co_await publish(unfinished, path);
+    if (!done) (void)co_await disk_.remove(unfinished);  // a full disk needs the space for `prune`
+    own_uploads_.erase(name);
+    co_return done;
+  }
+
+  /// Cairn 0.4.0 holds the lock from its check of a name until it has replaced that file.
   runtime::Task<Result<>> publish(std::string unfinished, std::string path) {
-    CO_TRY(checked(co_await disk_.rename(std::move(unfinished), path)));
-    for (std::string folder = path; folder.size() > root_.size();) {
-      folder = runtime::parent_directory(folder);
-      CO_TRY(checked(co_await disk_.sync_directory(folder)));
+    runtime::Clock& clock = shard_.clock();
+    const std::string lock = partial(runtime::parent_directory(path) + "/lock");
+    for (const Instant deadline = clock.now() + std::chrono::seconds(30);;) {
+      Result<> renamed = co_await disk_.rename_if_absent(unfinished, path, lock);
+      if (renamed || !runtime::is_locked(renamed.error()) || clock.now() >= deadline)
+        co_return renamed;
+      const std::chrono::milliseconds pause(shard_.random().between(1, 20));
+      if (!co_await clock.sleep_for(pause)) co_return was_cancelled();
+    }
+  }
+
+  runtime::Task<Result<>> sync_parents(std::string path) {
+    while (path.size() > root_.size()) {
+      path = runtime::parent_directory(path);
+      CO_TRY(checked(co_await disk_.sync_directory(path)));
     }
     co_return Result<>();
   }
 
-  runtime::Task<Result<std::unique_ptr<runtime::DirectoryLock>>> lock(std::string path) {
-    for (const Instant deadline = clock_.now() + std::chrono::seconds(30);;) {
-      auto held = co_await disk_.lock(path);
-      if (held) co_return held;
-      if (!runtime::is_locked(held.error()) || clock_.now() >= deadline)
-        co_return failure(held.error());
-      if (!co_await clock_.sleep_for(std::chrono::milliseconds(20))) co_return was_cancelled();
+  /// Neither a file's age nor a lock tells a suspended process from a killed one on every mount.
+  runtime::Task<Result<>> remove_uploads(std::string folder) {
+    const auto entries = co_await disk_.list(folder);
+    if (!entries && runtime::is_not_found(entries.error())) co_return Result<>();
+    CO_TRY(entries);
+    bool has_removed = false;
+    for (const runtime::DirectoryEntry& entry : *entries) {
+      const std::string& name = entry.name;
+      if (!name.starts_with(upload_prefix) || !name.ends_with(partial_suffix)) continue;
+      if (own_uploads_.contains(name)) continue;
+      const Result<> removed = co_await disk_.remove(fmt::format("{}/{}", folder, name));
+      if (!removed && !runtime::is_not_found(removed.error())) co_return removed;
+      has_removed = true;
     }
+    if (!has_removed) co_return Result<>();
+    co_return co_await disk_.sync_directory(folder);
   }
 
   std::string root_;
+  std::string_view url_setting_;
   runtime::Disk& disk_;
-  runtime::Clock& clock_;
+  runtime::Shard& shard_;
+  std::set<std::string> cleaned_folders_;  // of the leftovers of earlier processes
+  std::set<std::string> own_uploads_;      // the names of the partial files being written
 };
 
 }  // namespace

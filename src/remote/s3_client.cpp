@@ -11,7 +11,8 @@ S3Client::S3Client(const config::S3Location& location, const RemoteSeams& seams)
     : shard_(seams.shard),
       http_(seams.http),
       credentials_(location, seams),
-      bucket_(location.bucket) {
+      bucket_(location.bucket),
+      ca_setting_(seams.setting_names.ca_file) {
   std::string endpoint = location.endpoint;
   for (const char* name : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}) {
     if (endpoint.empty()) endpoint = credentials_.variable(name);
@@ -82,10 +83,10 @@ runtime::Task<S3Client::Attempt> S3Client::attempt(const S3Call& call,
                                         now, tiering::s3_permission(request)});
   }
   const bool may_pass = reply.error().code == ErrorCode::network_exception;
-  co_return Attempt{store_failure(fmt::format(
-                        "the request to {} failed: {}; check {}", origin, reply.error().message(),
-                        may_pass ? "the endpoint, the network and the store"
-                                 : "the endpoint and cairn.remote.storage.ca.location")),
+  const std::string suspects = may_pass ? "the endpoint, the network and the store"
+                                        : fmt::format("the endpoint and {}", ca_setting_);
+  co_return Attempt{store_failure(fmt::format("the request to {} failed: {}; check {}", origin,
+                                              reply.error().message(), suspects)),
                     may_pass};
 }
 

@@ -94,6 +94,9 @@ class S3Store final : public ObjectStore {
     }
   }
 
+  /// create() is one request, which leaves nothing if it is interrupted.
+  runtime::Task<Result<>> remove_unfinished(std::string) override { co_return Result<>(); }
+
   runtime::Task<Result<std::vector<ListedObject>>> list_as_of(std::string folder,
                                                               WallTime time) override {
     S3Call call{.method = "GET",

@@ -32,6 +32,14 @@ std::string parent_directory(std::string_view path) {
   return std::string(path.substr(0, slash == 0 ? 1 : slash));
 }
 
+Task<Result<>> Disk::rename_if_absent(std::string from, std::string to, std::string lock_path) {
+  CO_TRY(const auto held, co_await lock(std::move(lock_path)));
+  CO_TRY(const FileStatus status, co_await stat(to));
+  if (status.exists && !MUTANT("FLD3"))
+    co_return fail(ErrorCode::kafka_storage_error, Cause::exists);
+  co_return co_await rename(std::move(from), std::move(to));
+}
+
 Task<> Disk::compute_for(Work /*work*/, std::function<void()> function) {
   function();
   co_return;

@@ -20,6 +20,13 @@
 
 namespace cairn::remote {
 
+/// How the stores' error messages refer to the settings that the user must correct.
+struct SettingNames {
+  std::string_view url = config::remote_url_key;
+  std::string_view ca_file = "cairn.remote.storage.ca.location";
+  std::string_view instance_metadata = "cairn.remote.storage.instance.metadata.enable=true";
+};
+
 /// What tiered storage runs on. Its shard has a thread of its own, so that TLS, checksums and a
 /// mount that hangs delay no request.
 struct RemoteSeams {
@@ -29,6 +36,7 @@ struct RemoteSeams {
   std::map<std::string, std::string> environment = {};
   std::optional<std::size_t> part_bytes = {};  // of uploads; the simulator sets a small one
   std::function<runtime::FileFingerprint(const std::string& path)> identify_file = {};  // optional
+  SettingNames setting_names = {};
 };
 
 struct ObjectRange {
@@ -73,6 +81,9 @@ class ObjectStore {
   /// Writes an object in one request, unless it exists: Cause::exists, also if a repeated attempt
   /// of this call finds the first. In a folder, only the owner can read the file.
   virtual runtime::Task<Result<>> create(std::string key, BytesView content) = 0;
+  /// Removes what interrupted calls of create() have left in `folder`. A call that another process
+  /// is running writes its object again, or fails.
+  virtual runtime::Task<Result<>> remove_unfinished(std::string folder) = 0;
 
   /// For a small object that several brokers may write at once. One of the writes wins whole.
   virtual runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId writer) = 0;

@@ -56,6 +56,7 @@ class Disk : public runtime::Disk {
   Task<Result<std::unique_ptr<File>>> open(std::string path, OpenMode mode) override;
   Task<Result<std::vector<DirectoryEntry>>> list(std::string directory) override;
   Task<Result<>> rename(std::string from, std::string to) override;
+  Task<Result<>> rename_if_absent(std::string from, std::string to, std::string lock_path) override;
   Task<Result<>> remove(std::string path) override;
   Task<Result<>> remove_all(std::string path) override;
   Task<Result<>> create_directory(std::string path) override;

@@ -152,6 +152,10 @@ class Disk {
   virtual Task<Result<std::vector<DirectoryEntry>>> list(std::string directory) = 0;
   /// Replaces `to` if it exists. Durable after sync_directory of the parent (of both parents).
   virtual Task<Result<>> rename(std::string from, std::string to) = 0;
+  /// The same, but fails with is_already_there if `to` exists. Fails with is_locked while a process
+  /// holds lock(`lock_path`), under which it may check the name and rename in two steps. A caller
+  /// that is suspended delays other callers only if the file system has no such atomic operation.
+  virtual Task<Result<>> rename_if_absent(std::string from, std::string to, std::string lock_path);
   /// Removes a file or an empty directory.
   virtual Task<Result<>> remove(std::string path) = 0;
   /// Removes a directory and all below it. Succeeds if it is missing, or removed meanwhile.

@@ -145,6 +145,32 @@ Result<std::unique_ptr<DirectoryLock>> take_lock(Context& context, Pool::State& 
   return std::make_unique<PosixLock>(context, pool, descriptor, identity);
 }
 
+/// Unlike a lock of the process, it ends only when this descriptor is closed.
+bool lock_descriptor(int descriptor, short type) {
+  struct flock whole{};
+  whole.l_type = type;
+  whole.l_whence = SEEK_SET;
+  return ::fcntl(descriptor, F_OFD_SETLK, &whole) == 0;
+}
+
+/// Returns an errno; EAGAIN if the lock is held. NFS has only the second way, and some FUSE and SMB
+/// mounts only the third.
+int rename_if_absent_now(const char* from, const char* to, int lock) {
+  const auto lock_error = [] { return errno == EACCES ? EAGAIN : errno; };
+  const auto is_final = [] { return errno == EEXIST || errno == ENOENT; };
+  if (!lock_descriptor(lock, F_RDLCK)) return lock_error();
+  if (::renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0) return 0;
+  if (is_final()) return errno;
+  if (::linkat(AT_FDCWD, from, AT_FDCWD, to, 0) == 0)
+    return ::unlink(from) == 0 || errno == ENOENT ? 0 : errno;
+  if (is_final()) return errno;
+  if (!lock_descriptor(lock, F_WRLCK)) return lock_error();
+  struct stat status{};
+  if (::lstat(to, &status) == 0) return EEXIST;
+  if (errno != ENOENT) return errno;
+  return ::rename(from, to) == 0 ? 0 : errno;
+}
+
 bool is_directory(const std::string& parent, const dirent& entry) {
   if (entry.d_type != DT_UNKNOWN && entry.d_type != DT_LNK) return entry.d_type == DT_DIR;
   struct stat status{};
@@ -286,6 +312,21 @@ Task<Result<>> Disk::rename(std::string from, std::string to) {
     return error;
   };
   const int error = co_await run_promptly(*placement_, call);
+  if (error != 0) co_return disk_fault("rename", from, error);
+  co_return Result<>{};
+}
+
+Task<Result<>> Disk::rename_if_absent(std::string from, std::string to, std::string lock_path) {
+  auto call = [&] {
+    const int lock = ::open(lock_path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    if (lock < 0) return errno;
+    const int error = rename_if_absent_now(from.c_str(), to.c_str(), lock);
+    ::close(lock);
+    return error;
+  };
+  const auto attempt = [&] { return run_promptly(*placement_, call); };
+  const int error = co_await with_descriptor(clock_, patience_, lock_path, attempt);
+  if (error == EAGAIN) co_return fail(ErrorCode::kafka_storage_error, Cause::locked);
   if (error != 0) co_return disk_fault("rename", from, error);
   co_return Result<>{};
 }

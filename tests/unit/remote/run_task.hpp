@@ -22,7 +22,7 @@ Result<T> run_task(world::World& simulation, world::Process& process,
   std::optional<Result<T>> result;
   process.shard().tasks().spawn(keep_result(std::move(task), result));
   EXPECT_TRUE(simulation.run_until([&result] { return result.has_value(); }));
-  return result.value_or(fail(ErrorCode::request_timed_out));
+  return std::move(result).value_or(fail(ErrorCode::request_timed_out));
 }
 
 }  // namespace cairn::remote
