@@ -70,19 +70,20 @@ std::optional<Finding> explain_departure(const Examination& exam, const Reported
                       show_broker(event));
 }
 
+/// A failure before the client has named a user concerns the listener's settings.
 std::optional<Finding> explain_login(const Examination&, const ReportedEvent& event) {
   return about_client(Code::login_failed, event, "cannot authenticate", event.detail,
-                      event.detail.contains("mechanism") ? show_broker(event) : "cairn user list");
+                      event.principal.empty() ? show_broker(event) : "cairn user list");
 }
 
 std::optional<Finding> explain_denial(const Examination&, const ReportedEvent& event) {
   Finding finding = about_client(Code::access_denied, event, "is denied access", event.detail,
                                  "cairn acl list --principal " + shell_word(event.principal));
-  if (event.detail.contains(" may not Describe ") &&
-      (!event.topic.empty() || !event.group.empty())) {
+  if (!event.topic.empty()) {
     finding.evidence.emplace_back(
-        "Describe is only the first step: a consumer needs Read and a producer Write, which "
-        "include it");
+        "a consumer needs Read on a topic and a producer Write; both include Describe");
+  } else if (!event.group.empty()) {
+    finding.evidence.emplace_back("a consumer needs Read on its group, which includes Describe");
   }
   return finding;
 }

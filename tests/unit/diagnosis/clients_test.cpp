@@ -93,6 +93,17 @@ TEST_F(ClientCauses, login_fails) {
   }
 }
 
+TEST_F(ClientCauses, failed_login_leads_to_the_users_only_if_it_names_one) {
+  HistoryEvent event = of_shop(EventKind::failed_login, event_code::login_failed,
+                               "invalid credentials with SASL mechanism SCRAM-SHA-256");
+  happen(2, event);
+  EXPECT_EQ(findings().at(0).next_command, "cairn user list");
+  report(2).events.clear();
+  event.principal.clear();
+  happen(2, event);
+  EXPECT_EQ(findings().at(0).next_command, "cairn config get broker 2");
+}
+
 TEST_F(ClientCauses, access_is_denied) {
   expect(of_shop(EventKind::denial, event_code::access_denied, "Write on topic orders: a DENY ACL"),
          Code::access_denied);
