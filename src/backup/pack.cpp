@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <cairn/backup/pack.hpp>
+#include <cairn/base/assert.hpp>
 #include <cairn/base/text.hpp>
 
 #include "encoding.hpp"
@@ -72,10 +73,30 @@ Result<> check_extent(const Extent& extent, BytesView bytes) {
   return fail(ErrorCode::corrupt_message, "the checksum of its records does not match");
 }
 
+std::vector<std::span<const Extent>> download_ranges(std::span<const Extent> extents) {
+  std::vector<std::span<const Extent>> ranges;
+  std::uint64_t end = 0;
+  for (const Extent& extent : extents) {
+    // A small gap costs less than another request.
+    const bool is_near = !ranges.empty() && extent.position - end <= extent.bytes;
+    if (!is_near) ranges.emplace_back(&extent, 0);
+    ranges.back() = {ranges.back().data(), ranges.back().size() + 1};
+    end = extent.position + extent.bytes;
+  }
+  return ranges;
+}
+
+bool is_read_whole(const ListedPack& pack, std::uint64_t wanted_bytes) {
+  constexpr std::uint64_t negligible_bytes = 4'096;
+  return pack.bytes <=
+         pack.name.contents_bytes + wanted_bytes + (wanted_bytes / 4) + negligible_bytes;
+}
+
 void PackBuilder::add(Extent extent, BytesView batches) {
   const auto [found, is_new] = parts_.try_emplace(extent.copy);
   Extent& whole = found->second.extent;
   if (is_new) whole = {.copy = extent.copy, .from = extent.from};
+  ASSERT(is_new || whole.to == extent.from, "the extents of a copy have no gap");
   whole.to = extent.to;
   whole.bytes += static_cast<std::uint32_t>(batches.size());
   whole.checksum = crc32c(batches, whole.checksum);

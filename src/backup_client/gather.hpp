@@ -16,6 +16,11 @@ namespace cairn::backup_client {
 inline constexpr std::size_t requests_at_once = 16;
 
 template <class T>
+std::span<const T> first_requests(std::span<const T> items) {
+  return items.first(std::min(items.size(), requests_at_once));
+}
+
+template <class T>
 runtime::Task<> keep_result(runtime::Task<T> task, std::optional<T>& result) {
   result.emplace(co_await std::move(task));
 }

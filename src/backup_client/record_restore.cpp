@@ -11,9 +11,10 @@ using runtime::Task;
 
 namespace {
 
-/// One group of packs is downloaded while the previous one is imported.
-constexpr std::uint64_t group_bytes = std::uint64_t{24} << 20,
-                        largest_range = std::uint64_t{8} << 20;
+/// Five full packs: a store gives each connection only a part of its rate.
+constexpr std::uint64_t bytes_read_ahead = std::uint64_t{160} << 20;
+/// Small packs are imported together.
+constexpr std::uint64_t bytes_per_import = std::uint64_t{16} << 20;
 
 }  // namespace
 
@@ -66,7 +67,8 @@ Task<Result<>> RecordRestore::check_once() {
     next = std::max(next, job.copy.next_pack);
   }
   std::vector<ListedPack> candidates;
-  for (auto row = packs_.lower_bound(first); row != packs_.end() && row->first < next; ++row)
+  for (auto row = packs_.lower_bound(first); row != packs_.end() && row->second.name.first() < next;
+       ++row)
     candidates.push_back(row->second);
   needed_.clear();
   std::map<std::uint64_t, std::string> unreadable;
@@ -79,9 +81,7 @@ Task<Result<>> RecordRestore::check_once() {
       Job* const job = job_of(extent);
       if (job == nullptr) continue;
       job->coverage.add(pack.name.number, extent);
-      if (needed_.empty() || needed_.back().first != pack.name.number)
-        needed_.emplace_back(pack.name.number, 0);
-      needed_.back().second += extent.bytes;
+      needed_[pack.name.number] += extent.bytes;
     }
   };
   CO_TRY(co_await repository_.visit_contents(candidates, add));
@@ -141,100 +141,72 @@ Task<Result<>> RecordRestore::run(std::int64_t advance, OnProgress on_progress) 
   co_return co_await set_log_starts();
 }
 
-std::size_t RecordRestore::end_of_group(std::size_t first) const {
-  std::size_t end = first;
-  for (std::uint64_t bytes = 0;
-       end < needed_.size() && end - first < requests_at_once && bytes < group_bytes; ++end)
-    bytes += needed_[end].second;
-  return end;
-}
-
+/// `prune` may replace packs meanwhile, also with one that has records that are imported already.
 Task<Result<>> RecordRestore::import_packs() {
-  std::uint64_t done = 0, total = 0;
-  for (const auto& [pack, bytes] : needed_) total += bytes;
-  Result<std::vector<Range>> next = co_await download(0);
-  for (std::size_t first = 0; first < needed_.size();) {
-    if (on_progress_) on_progress_(done, total);
-    if (!next) co_return std::unexpected(next.error());
-    for (const std::size_t end = end_of_group(first); first < end; ++first)
-      done += needed_[first].second;
-    Result<> imported;
-    std::vector<Task<>> both;
-    both.push_back(import_ranges(*std::move(next), imported));
-    both.push_back(prefetch(first, next));
-    co_await remote::run_together(repository_.shard().context(), std::move(both));
-    CO_TRY(imported);
-  }
-  co_return Result<>();
-}
-
-Task<> RecordRestore::prefetch(std::size_t first, Result<std::vector<Range>>& ranges) {
-  ranges = co_await download(first);
-}
-
-Task<Result<std::vector<RecordRestore::Range>>> RecordRestore::download(std::size_t first) {
+  for (const auto& [pack, bytes] : needed_) needed_bytes_ += bytes;
+  is_resumed_ = std::ranges::any_of(
+      jobs_, [](const Job& job) { return job.imported.log_end > job.copy.start; });
   for (;;) {
-    auto ranges = co_await download_once(first);
-    if (ranges || !runtime::is_not_found(ranges.error())) co_return ranges;
+    Downloads downloads(repository_.shard().context(), bytes_read_ahead);
+    const Result<> imported = co_await import_downloads(downloads);
+    co_await downloads.stop();
+    if (imported || !runtime::is_not_found(imported.error())) co_return imported;
     CO_TRY(const bool have_changed, co_await list_packs());
-    if (!have_changed) co_return ranges;
+    if (!have_changed) co_return imported;
   }
 }
 
 /// The tables of contents are read again, because those of a large backup would not fit in memory.
-Task<Result<std::vector<RecordRestore::Range>>> RecordRestore::download_once(std::size_t first) {
-  std::vector<ListedPack> packs;
-  for (std::size_t i = first, end = end_of_group(first); i < end; ++i) {
-    if (const auto pack = packs_.find(needed_[i].first); pack != packs_.end())
-      packs.push_back(pack->second);
+Result<std::uint64_t> RecordRestore::start_download(Downloads& downloads, std::uint64_t number) {
+  auto row = needed_.lower_bound(number);
+  const ListedPack* const pack = backup::holder_of(packs_, row->first);
+  if (pack == nullptr) {
+    return std::unexpected(Error{
+        .cause = Cause::not_found,
+        .detail = ErrorDetail(fmt::format("the object packs/{:012}-* is missing", row->first))});
   }
-  std::vector<Range> ranges;
-  Result<> readable;
-  const auto add = [&](const ListedPack& pack, const Result<std::vector<Extent>>& extents) {
-    if (!extents) readable = std::unexpected(extents.error());
-    std::uint64_t begin = 0, end = 0;
-    for (const Extent& extent : extents.value_or(std::vector<Extent>())) {
-      Job* const job = job_of(extent);
-      if (job == nullptr || !required(job->imported.log).needs(extent)) continue;
-      // A small gap costs less than another request.
-      if (end == 0 || extent.position - end > extent.bytes || end - begin >= largest_range) {
-        ranges.push_back({pack});
-        begin = extent.position;
-      }
-      end = extent.position + extent.bytes;
-      ranges.back().extents.push_back(extent);
-    }
+  std::uint64_t bytes = 0;
+  for (; row != needed_.end() && row->first <= pack->name.number; ++row) bytes += row->second;
+  const auto is_wanted = [this](const Extent& extent) {
+    const Job* const job = job_of(extent);
+    return job != nullptr && required(job->imported.log).needs(extent);
   };
-  CO_TRY(co_await repository_.visit_contents(packs, add));
-  CO_TRY(readable);
-  const auto read = [this](const Range& range) {
-    return repository_.read_extents(range.pack, range.extents);
-  };
-  auto downloads = co_await gather_each<Result<Bytes>>(repository_.shard().context(),
-                                                       std::span(std::as_const(ranges)), read);
-  for (std::size_t i = 0; i < ranges.size(); ++i) {
-    CO_TRY(ranges[i].bytes, std::move(downloads[i]));
-  }
-  co_return ranges;
+  // Only the table of contents shows what an earlier run has left of a pack.
+  downloads.start(repository_.read_part(*pack, is_resumed_ ? 0 : bytes, is_wanted), bytes);
+  return pack->name.number + 1;
 }
 
-Task<> RecordRestore::import_ranges(std::vector<Range> ranges, Result<>& result) {
+Task<Result<>> RecordRestore::import_downloads(Downloads& downloads) {
+  std::deque<std::uint64_t> ends;  // the number after each download's pack
+  std::uint64_t next = 0, pending_bytes = 0;
   std::map<backup::CopyId, ImportedPartition*> changed;
-  for (Range& range : ranges) {
-    const Bytes bytes = std::move(range.bytes);
-    for (const Extent& extent : range.extents) {
-      ImportedPartition& partition = job_of(extent)->imported;
-      const std::uint64_t position = extent.position - range.extents.front().position;
-      result =
-          required(partition.log).add(extent, BytesView(bytes).subspan(position, extent.bytes));
-      if (!result) co_return;
-      changed[extent.copy] = &partition;
+  while (!needed_.empty()) {
+    if (on_progress_) on_progress_(imported_bytes_, needed_bytes_);
+    while (downloads.has_room() && needed_.rbegin()->first >= next) {
+      CO_TRY(next, start_download(downloads, next));
+      ends.push_back(next);
     }
+    CO_TRY(backup::PackPart part, co_await downloads.next());
+    for (const auto& [extent, batches] : part.extents) {
+      ImportedPartition& partition = job_of(extent)->imported;
+      CO_TRY(required(partition.log).add(extent, batches));
+      changed[extent.copy] = &partition;
+      pending_bytes += batches.size();
+    }
+    part = {};
+    for (; !needed_.empty() && needed_.begin()->first < ends.front();
+         needed_.erase(needed_.begin()))
+      imported_bytes_ += needed_.begin()->second;
+    ends.pop_front();
+    if (pending_bytes < bytes_per_import && !needed_.empty()) continue;
+    std::vector<ImportedPartition*> partitions;
+    partitions.reserve(changed.size());
+    for (const auto& [copy, partition] : changed) partitions.push_back(partition);
+    changed.clear();
+    pending_bytes = 0;
+    CO_TRY(co_await importer_.flush(std::move(partitions)));
   }
-  std::vector<ImportedPartition*> partitions;
-  partitions.reserve(changed.size());
-  for (const auto& [copy, partition] : changed) partitions.push_back(partition);
-  result = co_await importer_.flush(std::move(partitions));
+  co_return Result<>();
 }
 
 /// Empty batches have filled each log from offset 0, so that all replicas agree on its start.

@@ -7,6 +7,7 @@
 #include <cairn/backup_client/restore.hpp>
 
 #include "importer.hpp"
+#include "read_ahead.hpp"
 
 namespace cairn::backup_client {
 
@@ -30,24 +31,17 @@ class RecordRestore {
     backup::CopyCoverage coverage = {};
     ImportedPartition imported = {};
   };
-  /// Extents of one pack that are downloaded together.
-  struct Range {
-    backup::ListedPack pack = {};
-    std::vector<backup::Extent> extents = {};
-    Bytes bytes = {};
-  };
+  using Downloads = ReadAhead<backup::PackPart>;
 
   Job* job_of(const backup::Extent& extent);
   /// Whether the packs have changed, as they do while `prune` replaces them.
   runtime::Task<Result<bool>> list_packs();
   runtime::Task<Result<>> check_once();
-  runtime::Task<Result<std::vector<Range>>> download(std::size_t first);
-  runtime::Task<Result<std::vector<Range>>> download_once(std::size_t first);
-  runtime::Task<> prefetch(std::size_t first, Result<std::vector<Range>>& ranges);
-  runtime::Task<> import_ranges(std::vector<Range> ranges, Result<>& result);
+  /// Of the first needed pack from `number` on. Returns the number after it.
+  Result<std::uint64_t> start_download(Downloads& downloads, std::uint64_t number);
+  runtime::Task<Result<>> import_downloads(Downloads& downloads);
   runtime::Task<Result<>> import_packs();
   runtime::Task<Result<>> set_log_starts();
-  std::size_t end_of_group(std::size_t first) const;
 
   Repository& repository_;
   Clients& target_;
@@ -56,8 +50,10 @@ class RecordRestore {
   std::deque<Job> jobs_;
   std::map<backup::CopyId, Job*> by_copy_;
   std::map<std::uint64_t, backup::ListedPack> packs_;
-  /// The packs that have records of the plan, and how many bytes.
-  std::vector<std::pair<std::uint64_t, std::uint64_t>> needed_;
+  /// The numbers of the packs that have records of the plan and are not imported, with their bytes.
+  std::map<std::uint64_t, std::uint64_t> needed_;
+  std::uint64_t needed_bytes_ = 0, imported_bytes_ = 0;
+  bool is_resumed_ = false;
   OnProgress on_progress_;
 };
 

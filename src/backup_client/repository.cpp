@@ -319,8 +319,8 @@ Task<Result<>> Repository::remove_point(std::uint64_t number) {
 
 // ---- packs ----
 
-/// A listing is no snapshot: it can lack both names of a pack that `prune` replaces meanwhile. The
-/// other listing has one of them.
+/// A listing is no snapshot: it can lack both a pack and the one that `prune` replaces it with
+/// meanwhile. The other listing has one of them.
 Task<Result<std::vector<ListedPack>>> Repository::list_packs() {
   CO_TRY(const std::vector<ListedPack> first, co_await list_packs_once());
   CO_TRY(const std::vector<ListedPack> second, co_await list_packs_once());
@@ -343,52 +343,10 @@ Task<Result<std::vector<ListedPack>>> Repository::list_packs_once() {
       packs.push_back({*name, object.size});
     if (as_of_) pack_versions_[object.key] = object.version;
   }
-  // Two runs of `prune` can write one generation twice. All later runs must keep the same of them.
   std::ranges::sort(packs, {}, [](const ListedPack& pack) {
-    const backup::PackName& name = pack.name;
-    return std::tuple(name.number, name.session, name.generation, name.contents_bytes);
+    return std::tuple(pack.name.number, pack.name.session, pack.name.generation);
   });
   co_return packs;
-}
-
-Task<Result<std::vector<backup::Extent>>> Repository::read_contents(ListedPack pack) {
-  std::vector<backup::Extent> extents;
-  Check decode = [&](BytesView bytes) -> Result<> {
-    TRY(extents, backup::decode_contents(pack, bytes));
-    return {};
-  };
-  CO_TRY(co_await download_pack(pack, {0, pack.name.contents_bytes}, std::move(decode)));
-  co_return extents;
-}
-
-Task<Result<>> Repository::visit_contents(std::span<const ListedPack> packs, Visitor visit) {
-  const auto read = [this](const ListedPack& pack) { return read_contents(pack); };
-  while (!packs.empty()) {
-    const auto some = packs.first(std::min(packs.size(), requests_at_once));
-    const auto contents =
-        co_await gather_each<Result<std::vector<backup::Extent>>>(shard_.context(), some, read);
-    for (std::size_t i = 0; i < some.size(); ++i) {
-      if (!contents[i] && !is_damage(contents[i].error()))
-        co_return std::unexpected(contents[i].error());
-      visit(some[i], contents[i]);
-    }
-    packs = packs.subspan(some.size());
-  }
-  co_return Result<>();
-}
-
-Task<Result<Bytes>> Repository::read_extents(ListedPack pack,
-                                             std::span<const backup::Extent> extents) {
-  const std::uint64_t first = extents.front().position;
-  const tiering::ByteRange range{first, extents.back().position + extents.back().bytes - first};
-  Check verify = [extents, first](BytesView bytes) -> Result<> {
-    for (const backup::Extent& extent : extents) {
-      TRY(backup::check_extent(extent, bytes.subspan(extent.position - first, extent.bytes)));
-    }
-    return {};
-  };
-  if (range.size == 0) co_return Bytes();
-  co_return co_await download_pack(pack, range, std::move(verify));
 }
 
 Task<Result<>> Repository::create_pack(const backup::BuiltPack& pack) {

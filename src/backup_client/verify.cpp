@@ -26,6 +26,7 @@ class Verifier {
     CO_TRY(std::vector<std::uint64_t> numbers, co_await points_to_check());
     for (const Verification of_packs = result_;;) {
       CO_TRY(co_await check_points(numbers));
+      check_renewals();
       if (result_.damaged_points == 0) co_return result_;
       CO_TRY(const bool has_missed, co_await has_missed_a_pack());
       if (has_missed) co_return std::nullopt;
@@ -35,11 +36,13 @@ class Verifier {
       const auto is_gone = [this](std::uint64_t one) {
         return !repository_.points().contains(one);
       };
-      if (is_gone(numbers.back())) co_return std::nullopt;
+      if (is_gone(numbers.back()) || has_missed_a_point(numbers)) co_return std::nullopt;
       // The packs need no second reading, because `prune` deletes none that a listed point needs.
       if (std::erase_if(numbers, is_gone) == 0) co_return result_;
       result_ = of_packs;
       point_ = {};
+      previous_ = 0;
+      gaps_ = {};
       explained_.clear();
     }
   }
@@ -74,31 +77,52 @@ class Verifier {
   /// Both listings lack a pack if one `prune` replaces it during the first, and another during the
   /// second.
   Task<Result<bool>> has_missed_a_pack() {
-    const std::map<std::uint64_t, ListedPack> known = packs_;
     CO_TRY(co_await list_packs());
-    const auto is_new = [&known](const auto& row) { return !known.contains(row.first); };
+    const auto is_new = [this](const auto& row) {
+      const auto read = read_.find(row.first);
+      return read == read_.end() || read->second.name.merged < row.second.name.merged;
+    };
     co_return std::ranges::any_of(packs_, is_new);
   }
 
+  /// A folder's listing can have a new point, and lack the one before it.
+  bool has_missed_a_point(const std::vector<std::uint64_t>& numbers) const {
+    const auto is_missed = [&](const auto& row) {
+      return row.first > numbers.front() && row.first < numbers.back() &&
+             !std::ranges::binary_search(numbers, row.first);
+    };
+    return depth_ != VerifyDepth::newest_points &&
+           std::ranges::any_of(repository_.points(), is_missed);
+  }
+
   Task<Contents> read_pack(ListedPack pack) {
-    CO_TRY(std::vector<backup::Extent> extents, co_await repository_.read_contents(pack));
-    if (depth_ == VerifyDepth::every_byte && !extents.empty()) {
-      CO_TRY(co_await repository_.read_extents(pack, extents));
-    }
+    if (depth_ != VerifyDepth::every_byte) co_return co_await repository_.read_contents(pack);
+    CO_TRY(backup::PackPart whole, co_await repository_.read_whole(pack));
+    std::vector<backup::Extent> extents;
+    for (auto& [extent, batches] : whole.extents) extents.push_back(std::move(extent));
     co_return extents;
   }
 
-  /// A pack that has disappeared since the listing may have been rewritten by `prune`.
+  std::vector<ListedPack> next_packs(std::uint64_t number) const {
+    constexpr std::uint64_t bytes_at_once = std::uint64_t{128} << 20;
+    std::vector<ListedPack> some;
+    std::uint64_t bytes = 0;
+    for (auto row = packs_.lower_bound(number);
+         row != packs_.end() && some.size() < requests_at_once && bytes < bytes_at_once; ++row) {
+      some.push_back(row->second);
+      if (depth_ == VerifyDepth::every_byte) bytes += row->second.bytes;
+    }
+    return some;
+  }
+
+  /// A pack that has disappeared since the listing may have been replaced by `prune`.
   Task<Result<>> read_packs() {
-    const std::size_t at_once = depth_ == VerifyDepth::every_byte ? 2 : requests_at_once;
     const auto read = [this](const ListedPack& pack) { return read_pack(pack); };
     CO_TRY(co_await list_packs());
     for (std::uint64_t next = 0; packs_.lower_bound(next) != packs_.end();) {
-      std::vector<ListedPack> some;
-      for (auto row = packs_.lower_bound(next); row != packs_.end() && some.size() < at_once; ++row)
-        some.push_back(row->second);
-      const auto contents = co_await gather_each<Contents>(repository_.shard().context(),
-                                                           std::span(std::as_const(some)), read);
+      const std::vector<ListedPack> some = next_packs(next);
+      const auto contents =
+          co_await gather_each<Contents>(repository_.shard().context(), std::span(some), read);
       for (std::size_t i = 0; i < some.size(); ++i) {
         const Contents& one = contents[i];
         if (!one && !is_damage(one.error())) co_return std::unexpected(one.error());
@@ -129,7 +153,8 @@ class Verifier {
   }
 
   void add_pack(const ListedPack& pack, const Contents& extents) {
-    if (on_progress_) on_progress_(result_.packs, packs_.size());
+    if (on_progress_) on_progress_(std::min(result_.packs, packs_.size()), packs_.size());
+    read_[pack.name.number] = pack;
     ++result_.packs;
     result_.pack_bytes += pack.bytes;
     if (!extents) {
@@ -146,6 +171,7 @@ class Verifier {
   void check_point(std::uint64_t number, const Result<backup::StoredPoint>& stored) {
     ++result_.points;
     const bool has_chain = stored && point_.advance(*stored);
+    if (depth_ != VerifyDepth::newest_points) check_gap(number, stored);
     const bool follows_listed = std::exchange(previous_, number) == number - 1;
     if (!stored) {
       add_problem(stored.error().message());
@@ -154,7 +180,7 @@ class Verifier {
     } else if (!has_chain && point_.header.number == number - 1) {
       add_problem(fmt::format("point {} does not follow the previous one", number));
     }
-    const bool is_checked = has_chain && point_.shares_packs_with(newest_);
+    const bool is_checked = has_chain && point_.shares_packs_with(newest_) && !is_inside_a_pack();
     if (is_checked) {
       if (stored->header.is_base()) result_.incomplete.clear();
       for (const auto& [partition, copy] : stored->changes.copies) check_copy(partition, copy);
@@ -174,6 +200,37 @@ class Verifier {
     }
   }
 
+  void check_gap(std::uint64_t number, const Result<backup::StoredPoint>& stored) {
+    using Gap = backup::GapWatch::Gap;
+    const Gap gap = gaps_.before(number, stored ? &*stored : nullptr);
+    if (gap != Gap::lost && gap != Gap::unknown) return;
+    const std::uint64_t count = number - previous_ - 1;
+    const std::string missing =
+        count == 1 ? fmt::format("the object points/{:012} is missing", number - 1)
+                   : fmt::format("the objects points/{:012} to points/{:012} are missing",
+                                 previous_ + 1, number - 1);
+    if (gap == Gap::unknown) {
+      result_.notes.push_back(missing + ", by a loss, or by a `prune` that has not finished");
+      return;
+    }
+    add_problem(missing);
+    result_.points += count;
+    result_.damaged_points += count;
+  }
+
+  /// A stray point cannot use a merged pack that also has later records.
+  bool is_inside_a_pack() const {
+    const ListedPack* const pack = backup::holder_of(read_, point_.header.next_pack);
+    return pack != nullptr && pack->name.first() < point_.header.next_pack;
+  }
+
+  /// No restore needs a renewal yet, but the writer must not build on it.
+  void check_renewals() {
+    for (const auto& [partition, copy] : newest_.state.renewals) {
+      if (coverage_[copy.id].first_hole(copy)) result_.incomplete.insert(partition);
+    }
+  }
+
   void check_copy(const TopicPartition& partition, const std::optional<backup::Copy>& copy) {
     result_.incomplete.erase(partition);
     if (!copy || partition.topic == backup::offsets_topic) return;
@@ -181,7 +238,7 @@ class Verifier {
     if (!hole) return;
     result_.incomplete.insert(partition);
     if (explained_.insert(copy->id).second)
-      add_problem(backup::explain(partition, *hole, packs_, unreadable_));
+      add_problem(backup::explain(partition, *hole, read_, unreadable_));
   }
 
   void add_problem(std::string problem) {
@@ -193,11 +250,12 @@ class Verifier {
   VerifyDepth depth_;
   OnProgress on_progress_;
   Verification result_;
-  std::map<std::uint64_t, ListedPack> packs_;
+  std::map<std::uint64_t, ListedPack> packs_, read_;
   std::map<std::uint64_t, std::string> unreadable_;
   std::map<backup::CopyId, backup::CopyCoverage> coverage_;
   backup::Point newest_, point_;
   std::uint64_t previous_ = 0;
+  backup::GapWatch gaps_;
   std::set<backup::CopyId> explained_;
 };
 

@@ -34,7 +34,11 @@ inline bool overlaps(const Copy& copy, const Extent& extent) {
   return extent.to > copy.start && extent.from < copy.end && copy.start < copy.end;
 }
 
-/// Of each number below `next_pack`, the pack that a point with these sessions uses.
+/// By their numbers, the packs that no other one replaces. They may overlap.
+std::map<std::uint64_t, ListedPack> without_replaced(std::vector<ListedPack> packs);
+/// The one of those that stands for the number; null if there is none.
+const ListedPack* holder_of(const std::map<std::uint64_t, ListedPack>& packs, std::uint64_t number);
+/// The packs below `next_pack` that a point with these sessions uses.
 std::map<std::uint64_t, ListedPack> packs_of(const std::vector<ListedPack>& listed,
                                              const Rows<std::uint64_t, std::uint64_t>& sessions,
                                              std::uint64_t next_pack);

@@ -3,6 +3,9 @@
 // them. Invariant: the extents of a copy cover its offsets without a gap, pack after pack. Pure.
 #pragma once
 
+#include <memory>
+#include <span>
+
 #include <cairn/backup/state.hpp>
 #include <cairn/base/result.hpp>
 
@@ -62,6 +65,17 @@ bool belongs_to(const Rows<std::uint64_t, std::uint64_t>& sessions, const PackNa
 Result<std::vector<Extent>> decode_contents(const ListedPack& pack, BytesView bytes);
 /// Fails unless `bytes` are the extent's.
 Result<> check_extent(const Extent& extent, BytesView bytes);
+
+/// Extents of one pack with their verified batches.
+struct PackPart {
+  std::vector<std::pair<Extent, BytesView>> extents = {};
+  std::vector<std::unique_ptr<Bytes>> buffers = {};  // that the views point into
+};
+
+/// Divides extents of one pack, in their order, into those that one request downloads.
+std::vector<std::span<const Extent>> download_ranges(std::span<const Extent> extents);
+/// Whether one request for the whole pack costs less than those for its contents and a part.
+bool is_read_whole(const ListedPack& pack, std::uint64_t wanted_bytes);
 
 struct BuiltPack {
   PackName name = {};

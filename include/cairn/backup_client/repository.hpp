@@ -25,6 +25,8 @@ class Repository {
   using Visitor =
       std::function<void(const backup::ListedPack&, const Result<std::vector<backup::Extent>>&)>;
 
+  using ExtentFilter = std::function<bool(const backup::Extent&)>;
+
   /// With `as_of`, it shows a versioned bucket as that was at the time.
   Repository(config::RemoteStorageConfig location, const remote::RemoteSeams& seams,
              std::optional<WallTime> as_of = {});
@@ -67,9 +69,10 @@ class Repository {
   runtime::Task<Result<std::vector<backup::Extent>>> read_contents(backup::ListedPack pack);
   /// In the order of the packs. Fails only if the store does.
   runtime::Task<Result<>> visit_contents(std::span<const backup::ListedPack> packs, Visitor visit);
-  /// The bytes from the first extent to the last, whose checksums are verified.
-  runtime::Task<Result<Bytes>> read_extents(backup::ListedPack pack,
-                                            std::span<const backup::Extent> extents);
+  /// The extents that `wants` accepts, which have about `wanted_bytes`.
+  runtime::Task<Result<backup::PackPart>> read_part(backup::ListedPack pack,
+                                                    std::uint64_t wanted_bytes, ExtentFilter wants);
+  runtime::Task<Result<backup::PackPart>> read_whole(backup::ListedPack pack);
   runtime::Task<Result<>> create_pack(const backup::BuiltPack& pack);
   runtime::Task<Result<>> remove_pack(backup::PackName name);
 
@@ -83,6 +86,10 @@ class Repository {
   runtime::Task<Result<Bytes>> download(std::string key, remote::ObjectRange range, Check check);
   runtime::Task<Result<Bytes>> download_pack(backup::ListedPack pack, tiering::ByteRange range,
                                              Check check);
+  runtime::Task<Result<backup::PackPart>> read_in_one(backup::ListedPack pack, ExtentFilter wants);
+  /// The bytes from the first extent to the last.
+  runtime::Task<Result<Bytes>> read_extents(backup::ListedPack pack,
+                                            std::span<const backup::Extent> extents);
   runtime::Task<Result<>> create_folder();
   runtime::Task<std::string> describe_cluster(std::string cluster_id);
   std::string history() const { return location_.prefix + history_name_ + "/"; }

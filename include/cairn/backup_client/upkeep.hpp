@@ -24,7 +24,7 @@ struct Verification {
   /// The newest point that restores whole, and the newest exact one. 0: there is none.
   backup::LastSeen last_good = {}, last_good_exact = {};
   bool is_newest_good = false;
-  std::set<TopicPartition> incomplete = {};  // in the newest point that can be loaded
+  std::set<TopicPartition> incomplete = {};  // copies and renewals of the newest intact point
   std::vector<std::string> problems = {};
   std::vector<std::string> notes = {};
 };
@@ -37,11 +37,12 @@ struct PruneOptions {
   Duration window = std::chrono::days(7);
   backup::Erasure erasure = backup::Erasure::when_half_unused;
   bool is_dry_run = false;
+  std::uint64_t pack_bytes = std::uint64_t{32} << 20;  // the limit of a merged pack
   OnProgress on_progress = {};
 };
 
 struct Pruned {
-  std::size_t points = 0, packs = 0, rewritten_packs = 0, kept_points = 0;
+  std::size_t points = 0, packs = 0, rewritten_packs = 0, merged_packs = 0, kept_points = 0;
   std::uint64_t bytes = 0;  // a dry run does not count those of rewrites
   backup::LastSeen oldest = {};
   std::vector<std::string> problems = {};  // packs that are kept because they are damaged

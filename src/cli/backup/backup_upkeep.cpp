@@ -88,6 +88,7 @@ runtime::Task<int> prune_backup(Session& session, Globals globals, BackupPruneAr
     json.field("deleted_points", as_signed(result->points));
     json.field("deleted_packs", as_signed(result->packs));
     json.field("rewritten_packs", as_signed(result->rewritten_packs));
+    json.field("merged_packs", as_signed(result->merged_packs));
     json.field("freed_bytes", as_signed(result->bytes));
     json.field("kept_points", as_signed(result->kept_points));
     write_point(json, "oldest", result->oldest);
@@ -102,6 +103,10 @@ runtime::Task<int> prune_backup(Session& session, Globals globals, BackupPruneAr
         human_bytes(static_cast<double>(result->bytes)),
         counted(as_signed(result->kept_points), "point"),
         point_words(result->oldest, session.shard.clock().wall()));
+    if (result->merged_packs > 0) {
+      say("{} {} into larger ones\n", arguments.dry_run ? "would merge" : "merged",
+          counted(as_signed(result->merged_packs), "pack"));
+    }
   }
   co_return result->problems.empty() ? 0 : 1;
 }
@@ -125,7 +130,8 @@ void add_backup_verify(CLI::App& backup, Program& program) {
 void add_backup_prune(CLI::App& backup, Program& program) {
   auto arguments = std::make_shared<BackupPruneArguments>();
   auto* command =
-      add_command(backup, "prune", "Delete old restore points, and the records that only they need",
+      add_command(backup, "prune",
+                  "Delete old restore points and the records that only they need, and merge packs",
                   "cairn backup prune s3://bucket/prefix --keep 7d");
   add_location(*command, arguments->location);
   add_cluster_choice(*command, arguments->location);

@@ -239,3 +239,20 @@ def test_verify_ends_although_its_points_are_pruned_again_and_again(history):
     history.store.begin(*[history.renewed, history.pruned] * 10,
                         when=lambda _, query: query.get("prefix", "").endswith("packs/") and next(listings) % 4 == 0)
     assert "a longer --keep" in refusal(history.cli, "backup", "verify", history.store.url)
+
+
+def test_a_prune_may_be_killed_after_any_change(history, target):
+    states = []
+
+    def note_state(*_):
+        if states[-1:] != [history.store.objects]:
+            states.append(dict(history.store.objects))
+    history.store.begin(history.whole, {}, when=note_state)
+    history.cli("backup", "prune", history.store.url, *PRUNE)
+    assert len(states) > 4 and len(packs_of(history.pruned)) < len(packs_of(history.whole))
+    for number, state in enumerate(states):
+        history.store.begin(state)
+        history.cli("backup", "verify", history.store.url, "--read")
+        target("restore", history.store.url, "--topic", "t", "--as", f"killed{number}")
+        assert values(target, f"killed{number}") == ["0", "1"]
+        assert history.prune() == history.pruned

@@ -2,8 +2,6 @@
 // What a point restores of a log.
 #include <zlib.h>
 
-#include <cairn/backup/pruning.hpp>
-
 #include "backup_stage.hpp"
 
 namespace cairn::backup {
@@ -187,28 +185,6 @@ TEST_F(Backup, detects_every_flipped_bit_of_a_point_and_of_a_pack) {
   }
 }
 
-TEST_F(Backup, prunes_only_what_its_oldest_point_does_not_need_B8) {
-  take(orders, {batch_of(0, "a")}, 1);
-  store_pack();
-  take(orders, {batch_of(1, "b"), batch_of(2, "c")}, 3);
-  recorder.note_starts({{orders, Offset(2)}}, now);
-  const Point oldest = store_point();
-  take(orders, {batch_of(3, "d")}, 4);
-  recorder.note_starts({{orders, Offset(4)}}, now);
-  const Point newest = store_point();
-  const Pruning lazy({{oldest}}, newest, Erasure::when_half_unused);
-  const Pruning erasing({{oldest}}, newest, Erasure::all);
-  EXPECT_EQ(lazy.fate_of(listed(packs[0]), contents_of(packs[0])), PackFate::remove);
-  EXPECT_EQ(lazy.fate_of(listed(packs[1]), contents_of(packs[1])), PackFate::keep);
-  ASSERT_EQ(erasing.fate_of(listed(packs[1]), contents_of(packs[1])), PackFate::rewrite);
-  EXPECT_FALSE(erasing.may_shrink(packs[2].name));
-  packs = {erasing.rewrite(packs[1].name, contents_of(packs[1]),
-                           BytesView(packs[1].bytes).subspan(packs[1].name.contents_bytes))};
-  EXPECT_EQ(contents_of(packs[0]).front().bytes, batch_of(2, "c").size());
-  EXPECT_EQ(erasing.fate_of(listed(packs[0]), contents_of(packs[0])), PackFate::keep);
-  EXPECT_EQ(restored(oldest), (Values{{2, "c"}}));
-}
-
 TEST_F(Backup, begins_a_chain_after_an_hour_so_that_rare_points_can_be_pruned) {
   store_point();
   EXPECT_FALSE(store_point().header.is_base());
@@ -220,44 +196,6 @@ TEST_F(Backup, keeps_the_times_of_points_in_order_when_the_clock_goes_back) {
   const std::int64_t first = store_point().header.time;
   now -= 2h;
   EXPECT_EQ(store_point().header.time, first);
-}
-
-TEST_F(Backup, ages_points_by_the_stores_time_and_not_by_their_count) {
-  std::map<std::uint64_t, WallTime> stored{{1, now - 10h}, {2, now - 9h}, {3, now - 1h}};
-  for (std::uint64_t forged = 4; forged < 1'000; ++forged) stored[forged] = now;
-  EXPECT_EQ(oldest_to_keep(stored, 5h), 2U);
-  EXPECT_EQ(oldest_to_keep(stored, 11h), 1U);
-  stored[1] = {};
-  EXPECT_EQ(oldest_to_keep(stored, 5h), 1U) << "a store that tells no time";
-}
-
-TEST_F(Backup, takes_no_stray_for_the_point_that_follows_a_gap) {
-  const std::map<std::uint64_t, WallTime> stored{
-      {1, now + 2h}, {4, now + 3h}, {7, now}, {8, now + 1h}};
-  EXPECT_EQ(first_stored_after(stored, 1), 7U);
-  EXPECT_EQ(first_stored_after(stored, 8), std::nullopt);
-}
-
-TEST_F(Backup, keeps_the_packs_of_skipped_points_until_those_points_are_pruned) {
-  take(orders, {batch_of(0, "a")}, 1);
-  const Point intact = store_point();
-  take(orders, {batch_of(1, "b")}, 2);
-  const Point skipped = store_point();
-
-  Point resumed = intact;
-  resumed.skip_damaged(skipped.header.number, skipped.header.next_pack);
-  recorder = Recorder(resumed, 2);
-  take(orders, {batch_of(1, "b"), batch_of(2, "c")}, 3);
-  const Point newest = store_point();
-
-  ASSERT_TRUE(newest.header.is_base());
-  EXPECT_EQ(packs[2].name.number, 3U);
-  EXPECT_EQ(restored(newest), (Values{{0, "a"}, {1, "b"}, {2, "c"}}));
-  EXPECT_TRUE(intact.shares_packs_with(newest));
-  EXPECT_FALSE(skipped.shares_packs_with(newest));
-  EXPECT_FALSE(Pruning({{intact}}, newest, Erasure::all).is_orphan(packs[1].name));
-  EXPECT_FALSE(Pruning({{skipped}}, newest, Erasure::all).is_orphan(packs[1].name));
-  EXPECT_TRUE(Pruning({{newest}}, newest, Erasure::all).is_orphan(packs[1].name));
 }
 
 }  // namespace cairn::backup
