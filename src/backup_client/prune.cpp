@@ -113,6 +113,9 @@ Task<Result<Pruned>> prune(Repository& repository, PruneOptions options) {
     if (options.is_dry_run) continue;
     CO_TRY(co_await repository.remove_point(number));
   }
+  if (!options.is_dry_run) {
+    CO_TRY(co_await repository.remove_unfinished());
+  }
   // The version that writes points of format 1 would not find a merged pack.
   const bool merges = plan.newest_format != backup::Format::one;
   backup::Pruning pruning(std::move(plan.kept), packs, options.erasure,

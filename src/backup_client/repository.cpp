@@ -21,26 +21,6 @@ namespace {
 
 constexpr std::uint64_t largest_download = std::uint64_t{1} << 30;
 
-/// The stores' messages name the keys of tiered storage.
-std::unexpected<Error> in_backup_terms(Error error) {
-  constexpr std::pair<std::string_view, std::string_view> terms[] = {
-      {config::remote_url_key, "the backup's URL"},
-      {"cairn.remote.storage.ca.location", "AWS_CA_BUNDLE"},
-      {"cairn.remote.storage.instance.metadata.enable=true", "add --instance-metadata"}};
-  std::string text = error.message();
-  for (const auto& [key, term] : terms) {
-    if (const std::size_t at = text.find(key); at != std::string::npos)
-      text.replace(at, key.size(), term);
-  }
-  error.detail = ErrorDetail(text);
-  return std::unexpected(std::move(error));
-}
-
-Result<> checked(const Result<>& done) {
-  if (done) return done;
-  return in_backup_terms(done.error());
-}
-
 /// Some stores normalize such a key when they write it, but not when they list it.
 Result<> check_prefix(std::string_view prefix) {
   const std::string path = fmt::format("/{}", prefix);
@@ -169,7 +149,7 @@ Task<Result<>> Repository::begin_history(std::string cluster_id) {
   history_name_ = name;
   const Result<> created =
       co_await store_->create(location_.prefix + "clusters/" + name, as_bytes(cluster_id));
-  if (!created && !runtime::is_already_there(created.error())) co_return checked(created);
+  if (!created && !runtime::is_already_there(created.error())) co_return created;
   co_return co_await list_points();
 }
 
@@ -295,7 +275,7 @@ Task<Result<>> Repository::create_point(std::uint64_t number, BytesView point) {
     if (stored && std::ranges::equal(*stored, point)) created = {};
   }
   if (created) points_ = {{number, {key, point.size()}}};  // a writer needs only the newest
-  co_return checked(created);
+  co_return created;
 }
 
 Task<Result<>> Repository::check_is_newest(std::uint64_t number) {
@@ -305,7 +285,7 @@ Task<Result<>> Repository::check_is_newest(std::uint64_t number) {
   const auto found = co_await download(key, first_byte, [](BytesView) { return Result<>(); });
   // The listing comes second, so it has a later point if `prune` has deleted this one.
   const auto later = co_await store_->list_after(history() + "points/", key);
-  if (!later) co_return in_backup_terms(later.error());
+  if (!later) co_return std::unexpected(later.error());
   for (const remote::ListedObject& one : *later) {
     if (point_number(one.key)) co_return about(one.key, {.cause = Cause::exists});
   }
@@ -314,7 +294,7 @@ Task<Result<>> Repository::check_is_newest(std::uint64_t number) {
 }
 
 Task<Result<>> Repository::remove_point(std::uint64_t number) {
-  co_return checked(co_await store_->remove(point_key(number), 0));
+  co_return co_await store_->remove(point_key(number), 0);
 }
 
 // ---- packs ----
@@ -352,20 +332,22 @@ Task<Result<std::vector<ListedPack>>> Repository::list_packs_once() {
 Task<Result<>> Repository::create_pack(const backup::BuiltPack& pack) {
   const Result<> created = co_await store_->create(pack_key(pack.name), pack.bytes);
   if (!created && runtime::is_already_there(created.error())) co_return Result<>();  // a retry
-  co_return checked(created);
+  co_return created;
 }
 
 Task<Result<>> Repository::remove_pack(backup::PackName name) {
-  co_return checked(co_await store_->remove(pack_key(name), 0));
+  co_return co_await store_->remove(pack_key(name), 0);
 }
 
 // ---- the store ----
 
+Task<Result<>> Repository::remove_unfinished() {
+  CO_TRY(co_await store_->remove_unfinished(history() + "points/"));
+  co_return co_await store_->remove_unfinished(history() + "packs/");
+}
+
 Task<Result<std::vector<remote::ListedObject>>> Repository::list(std::string folder) {
-  auto listing = as_of_ ? store_->list_as_of(folder, *as_of_) : store_->list(folder);
-  auto listed = co_await std::move(listing);
-  if (!listed) co_return in_backup_terms(listed.error());
-  co_return listed;
+  return as_of_ ? store_->list_as_of(std::move(folder), *as_of_) : store_->list(std::move(folder));
 }
 
 /// A corrupt download is repeated, because the transfer may be at fault.
@@ -413,7 +395,7 @@ std::unexpected<Error> Repository::about(std::string_view key, const Error& erro
                                            is_damage(error) ? "is corrupt" : "cannot be read",
                                            error.message()));
   }
-  return in_backup_terms(std::move(named));
+  return std::unexpected(std::move(named));
 }
 
 }  // namespace cairn::backup_client

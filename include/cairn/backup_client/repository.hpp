@@ -76,6 +76,8 @@ class Repository {
   runtime::Task<Result<>> create_pack(const backup::BuiltPack& pack);
   runtime::Task<Result<>> remove_pack(backup::PackName name);
 
+  /// What killed uploads have left in a folder. It may have records that are to be erased.
+  runtime::Task<Result<>> remove_unfinished();
   std::uint64_t downloaded_pack_bytes() const { return downloaded_pack_bytes_; }
 
  private:

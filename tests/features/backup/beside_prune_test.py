@@ -148,7 +148,7 @@ def test_a_lost_pack_is_still_reported(history, command):
     damaged = [{key: content for key, content in state.items() if number not in key} for state in (history.whole, history.pruned)]
     for _ in history.store.sweep(*damaged):
         done = history.cli.attempt("backup", command[0], history.store.url, *command[1:])
-        assert done.returncode == 1 and f"{number}-* is missing" in done.stdout + done.stderr, done
+        assert done.returncode == 1 and re.search(rf"{number}-\* (is|are) missing", done.stdout + done.stderr), done
 
 
 @pytest.mark.staged
@@ -184,9 +184,9 @@ def test_a_stray_point_does_not_decide_what_later_points_need(history):
 
 def test_a_corrupt_generation_does_not_replace_an_intact_one(history):
     newer = min(packs_of(history.pruned) - packs_of(history.whole))
-    older, = (key for key in history.whole if key.startswith(newer.rsplit("-", 2)[0]))
+    older = {key: history.whole[key] for key in packs_of(history.whole) - packs_of(history.pruned)}
     corrupt = history.pruned[newer][:-1] + bytes([history.pruned[newer][-1] ^ 1])
-    history.store.begin(history.pruned | {older: history.whole[older], newer: corrupt})
+    history.store.begin(history.pruned | older | {newer: corrupt})
     assert "delete it" in history.cli("backup", "prune", history.store.url, *PRUNE, code=1)
     del history.store.objects[newer]
     history.cli("backup", "verify", history.store.url, "--read")

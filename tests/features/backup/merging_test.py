@@ -86,3 +86,11 @@ def test_a_lost_chain_is_not_taken_for_a_pruned_one(cli, backup):
     for path in points[first - 1:after - 1]:
         path.unlink()
     assert f"points/{first:012}" in cli("backup", "verify", backup.url, code=1)
+
+
+def test_prune_erases_what_a_killed_upload_has_left(cli, backup):
+    write_chains(cli, backup, 1)
+    leftover = backup.files("packs")[0].with_name("upload.partial")
+    leftover.write_bytes(b"records")
+    cli("backup", "prune", backup.url, "--erase")
+    assert not leftover.exists()
