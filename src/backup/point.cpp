@@ -84,7 +84,7 @@ bool Point::ends_chain(std::int64_t next_time) const {
 
 void Point::skip_damaged(std::uint64_t newest, std::uint64_t next_free_pack) {
   header.number = newest;
-  header.cluster_id.clear();  // no stored point has this header
+  has_skipped = true;
   base_bytes = 0;
   if (next_free_pack <= header.next_pack) return;
   state.sessions[header.next_pack] = skipped_session;

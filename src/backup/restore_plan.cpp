@@ -336,9 +336,4 @@ bool is_portable_setting(std::string_view key) {
          key != "cairn.balancer.drain" && key != "cairn.scram.initial.users.created";
 }
 
-std::string describe(const Loss& loss) {
-  return fmt::format("the source deleted the offsets {} to {} of {} before they were copied ({})",
-                     loss.from, loss.to - 1, loss.partition, utc_text(loss.time));
-}
-
 }  // namespace cairn::backup

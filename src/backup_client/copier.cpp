@@ -172,7 +172,7 @@ Task<Result<>> Copier::store_point(backup::PointHeader header) {
   CO_TRY(co_await await_upload());
   const std::uint64_t last = recorder_.last_point().header.number;
   // A point that follows a deleted one, or fills a gap that `prune` left, could not be restored.
-  if (last != 0 && !recorder_.last_point().header.cluster_id.empty()) {
+  if (last != 0 && !recorder_.last_point().has_skipped) {
     CO_TRY(co_await repository_.check_is_newest(last));
   } else {
     CO_TRY(co_await check_none_after(repository_, last));

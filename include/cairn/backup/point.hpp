@@ -66,6 +66,7 @@ struct Point {
   std::uint32_t checksum = 0;
   std::size_t base_bytes = 0, bytes_since_base = 0;
   std::int64_t base_time = 0;
+  bool has_skipped = false;  // after skip_damaged(): no stored point has this header
 
   /// Becomes the next point. Fails if that is neither a base nor the successor of this one.
   Result<> advance(const StoredPoint& next);

@@ -88,6 +88,5 @@ Result<> plan_retention(const RestoreRequest& request, RestorePlan& plan,
                         const std::map<std::string, std::int64_t>& oldest, WallTime now);
 /// False for the state of a cluster, as opposed to an operator's choice.
 bool is_portable_setting(std::string_view key);
-std::string describe(const Loss& loss);
 
 }  // namespace cairn::backup

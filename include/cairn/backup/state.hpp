@@ -53,11 +53,19 @@ struct Copy {
   bool has_caught_up = false;
   std::uint64_t first_pack = 0, next_pack = 0;
   std::map<ProducerId, Offset> open_transactions = {};  // their first offsets
+  /// Of all its batches, also those below `start`. Unknown for a copy that began in format 1.
+  std::optional<std::uint64_t> bytes = {};
+  std::uint64_t first_bytes = 0;      // `bytes` when it had caught up
+  bool has_unreported_bytes = false;  // the log is larger than DescribeLogDirs reports
+  std::int64_t absent_offsets = 0;    // below `end`, without a record; valid if `bytes` is known
+  /// Not 0: it may lack tombstones, because delete.retention.ms was less than this value.
+  std::int64_t needed_retention = 0;
 
   auto fields(this auto& self) {
     return std::tie(self.id, self.start, self.end, self.epoch, self.last_checksum, self.exact_from,
                     self.begun, self.has_caught_up, self.first_pack, self.next_pack,
-                    self.open_transactions);
+                    self.open_transactions, self.bytes, self.first_bytes, self.has_unreported_bytes,
+                    self.absent_offsets, self.needed_retention);
   }
   bool operator==(const Copy&) const = default;
 };
@@ -121,15 +129,28 @@ struct LastSeen {
   bool operator==(const LastSeen&) const = default;
 };
 
-/// Records that the source deleted before they were copied.
+enum class LossKind : std::uint8_t {
+  not_copied,  // the source deleted the records before they were copied
+  diverged,    // the source has lost or replaced some of the records, which earlier points have
+};
+
+/// Records between two offsets that later points lack.
 struct Loss {
   TopicPartition partition = {};
   Offset from = {}, to = {};
   std::int64_t time = 0;
+  LossKind kind = LossKind::not_copied;
+  /// If it has diverged: the last point that has the records, and the last exact one up to that.
+  LastSeen last_point = {}, last_exact = {};
+  std::uint64_t earlier_losses = 0;  // of its kind, whose rows were removed to bound the table
 
-  auto fields(this auto& self) { return std::tie(self.partition, self.from, self.to, self.time); }
+  auto fields(this auto& self) {
+    return std::tie(self.partition, self.from, self.to, self.time, self.kind, self.last_point,
+                    self.last_exact, self.earlier_losses);
+  }
   bool operator==(const Loss&) const = default;
 };
+std::string describe(const Loss& loss);
 
 template <template <class, class> class Table>
 struct Tables {
@@ -167,6 +188,8 @@ using Changes = Tables<ChangedRows>;
 
 Changes difference(const State& before, const State& after);
 void apply_changes(const Changes& changes, State& state);
+/// Beyond a bound, the oldest row of that kind is removed, and counted in the next one.
+void add_loss(CopyId copy, Loss loss, Rows<CopyId, Loss>& losses);
 
 inline constexpr std::string_view offsets_topic = "__consumer_offsets";
 inline constexpr std::string_view transactions_topic = "__transaction_state";
