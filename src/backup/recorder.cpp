@@ -4,66 +4,16 @@
 #include <cairn/backup/recorder.hpp>
 #include <cairn/base/assert.hpp>
 #include <cairn/base/mutant.hpp>
-#include <cairn/base/text.hpp>
 #include <cairn/record/control.hpp>
-#include <cairn/record/legacy.hpp>
 
 #include "group_offsets.hpp"
+#include "taken_batches.hpp"
 
 namespace cairn::backup {
 namespace {
 
-constexpr std::size_t most_losses = 100, most_deleted_topics = 1000;
+constexpr std::size_t most_deleted_topics = 1000;
 constexpr std::int64_t longest_clock_jump_ms = 86'400'000;
-
-/// The batches of a response that begin below the target.
-struct Taken {
-  BytesView batches = {};
-  Offset to = {};
-  Epoch epoch = no_epoch;
-  std::uint32_t checksum = 0;
-  bool has_gap = false;
-};
-
-Result<Taken> take_below(BytesView records, const Copy& copy, Offset target) {
-  Taken taken{.to = copy.end, .epoch = copy.epoch};
-  record::BatchIterator batches(records, record::BatchIterator::Check::crc);
-  std::size_t begin = 0, end = 0;
-  while (taken.to < target) {
-    const auto batch = batches.next();
-    if (!batch) break;
-    if (batch->next_offset() <= copy.end && begin == end) {
-      begin = end = batches.position();
-      continue;
-    }
-    if (batch->last_offset_delta() < 0 || (begin != end && batch->base_offset() < taken.to))
-      return fail(ErrorCode::corrupt_message, "the offsets of its batches do not rise");
-    taken.has_gap |= batch->base_offset() > taken.to;
-    taken.to = std::min(batch->base_offset(), target);
-    taken.epoch = no_epoch;  // an epoch may have begun in the gap
-    taken.checksum = 0;
-    if (batch->base_offset() >= target) break;
-    taken.has_gap |= batch->record_count() <= batch->last_offset_delta();
-    taken.to = batch->next_offset();
-    taken.epoch = batch->leader_epoch();
-    taken.checksum = batch->crc();
-    end = batches.position();
-  }
-  const bool is_corrupt =
-      batches.fault() != record::BatchFault::none && batches.fault() != record::BatchFault::cut;
-  if (is_corrupt && taken.to == copy.end)
-    return fail(ErrorCode::corrupt_message, "a batch is corrupt on the broker");
-  taken.batches = records.subspan(begin, end - begin);
-  return taken;
-}
-
-/// REQUIRES: the batch has the copy's last offset. Compaction keeps a batch's offsets and epoch.
-bool is_last_of(const record::BatchView& batch, const Copy& copy) {
-  const bool is_cleaned =
-      batch.record_count() <= batch.last_offset_delta() || batch.has_delete_horizon();
-  return batch.next_offset() == copy.end && batch.leader_epoch() == copy.epoch &&
-         (is_cleaned || batch.crc() == copy.last_checksum);
-}
 
 void note_batch(const record::BatchView& batch, Copy& copy, Extent& extent) {
   if (batch.is_control()) {
@@ -116,8 +66,9 @@ bool Recorder::is_of_rebuilt_cluster(const ClusterView& view,
     return viewed == view.topics.end() ? !hidden.contains(std::string(name))
                                        : viewed->second.id != id;
   };
-  return view.is_complete() && !state_.topics.empty() && !offsets_topic_id_.is_zero() &&
-         is_gone(offsets_topic, offsets_topic_id_) &&
+  const bool has_same_groups =
+      offsets_topic_id_.is_zero() ? MUTANT("CPY7") : !is_gone(offsets_topic, offsets_topic_id_);
+  return view.is_complete() && !state_.topics.empty() && !has_same_groups &&
          std::ranges::all_of(state_.topics,
                              [&](const auto& row) { return is_gone(row.first, row.second.id); });
 }
@@ -153,35 +104,87 @@ void Recorder::drop_topic(const std::string& name) {
   const TopicId id = state_.topics.at(name).id;
   const auto stored = last_.state.topics.find(name);
   if (stored != last_.state.topics.end() && stored->second.id == id)
-    state_.deleted_topics[{name, id}] = {last_.header.number, last_.header.time};
+    state_.deleted_topics[{name, id}] = last_stored();
   if (state_.deleted_topics.size() > most_deleted_topics) {
     state_.deleted_topics.erase(std::ranges::min_element(
         state_.deleted_topics, {}, [](const auto& row) { return row.second.point; }));
   }
   state_.topics.erase(name);
   erase_partitions(state_.copies, name);
-  std::erase_if(state_.losses, [&](const auto& row) { return row.second.partition.topic == name; });
+  erase_partitions(state_.renewals, name);
+  erase_partitions(attempts_, name);
+  // The topic's last point lacks the records that were lost before, so their rows stay.
+  std::erase_if(state_.losses, [&](const auto& row) {
+    return row.second.partition.topic == name && row.second.kind == LossKind::not_copied;
+  });
+}
+
+LastSeen Recorder::last_stored() const {
+  const PointHeader& header = last_.header;
+  return last_.has_skipped ? header.last_whole : LastSeen{header.number, header.time};
+}
+
+void Recorder::copy_anew(const TopicPartition& partition) {
+  outdated_.insert(partition);
+  if (!MUTANT("CPY3")) state_.renewals.erase(partition);
 }
 
 void Recorder::note_starts(const Offsets& starts, WallTime now) {
   for (const auto& [partition, start] : starts) {
     Copy* const known = find(partition);
     const bool is_outdated = outdated_.erase(partition) > 0;
-    const bool is_overtaken = known != nullptr && start > known->end;
-    if (is_overtaken && known->has_caught_up && state_.topics.contains(partition.topic)) {
-      state_.losses[known->id] = {partition, known->end, start, to_timestamp(now)};
-      if (state_.losses.size() > most_losses) state_.losses.erase(state_.losses.begin());
-    }
-    if (known == nullptr || is_outdated || is_overtaken) {
+    const bool has_diverged = diverged_.erase(partition) > 0;
+    if (known == nullptr) {
       begin_copy(partition, start, now);
-    } else {
-      known->start = std::max(known->start, start);
+      continue;
     }
+    const bool is_overtaken = start > known->end;
+    if (is_overtaken && known->has_caught_up && state_.topics.contains(partition.topic))
+      add_loss(known->id, {partition, known->end, start, to_timestamp(now)}, state_.losses);
+    // A fetch below the log start is also out of range.
+    if (has_diverged && start < known->end) note_divergence(partition, *known, now);
+    // An empty copy has no batch by which to recognize its log.
+    const bool may_be_another_log = known->start == known->end && start < known->start;
+    if (is_outdated || is_overtaken || may_be_another_log) {
+      begin_copy(partition, start, now);
+      continue;
+    }
+    known->start = std::max(known->start, start);
+    const auto renewed = state_.renewals.find(partition);
+    if (renewed == state_.renewals.end()) continue;
+    renewed->second.start = std::max(renewed->second.start, known->start);
+    if (renewed->second.start > renewed->second.end) begin_renewal(partition, now);
   }
 }
 
+/// Records a loss if the last point has something of the log that the copy followed.
+void Recorder::note_divergence(const TopicPartition& partition, const Copy& copy, WallTime now) {
+  const State& stored = last_.state;
+  const auto before = stored.copies.find(partition);
+  if (before == stored.copies.end() || before->second.start == before->second.end) return;
+  if (partition.topic == offsets_topic) {
+    const auto row = stored.offsets.lower_bound({partition.partition});
+    if (row == stored.offsets.end() || row->first.source != partition.partition) return;
+  } else {
+    const auto then = stored.topics.find(partition.topic);
+    const auto topic = state_.topics.find(partition.topic);
+    if (then == stored.topics.end() || topic == state_.topics.end()) return;
+    if (then->second.id != topic->second.id) return;
+  }
+  if (MUTANT("CPY5")) return;
+  add_loss(copy.id,
+           {.partition = partition,
+            .from = copy.start,
+            .to = copy.end,
+            .time = to_timestamp(now),
+            .kind = LossKind::diverged,
+            .last_point = last_stored(),
+            .last_exact = last_.header.last_exact},
+           state_.losses);
+}
+
 void Recorder::begin_copy(const TopicPartition& partition, Offset start, WallTime now) {
-  Copy fresh{.start = start, .end = start, .begun = to_timestamp(now)};
+  Copy fresh{.start = start, .end = start, .begun = to_timestamp(now), .bytes = 0};
   if (partition.topic == transactions_topic) {
     watches_[partition] = {std::move(fresh), {}};
     return;
@@ -189,21 +192,8 @@ void Recorder::begin_copy(const TopicPartition& partition, Offset start, WallTim
   if (partition.topic == offsets_topic) forget_offsets(partition.partition, state_.offsets);
   fresh.id = next_copy_++;
   state_.copies[partition] = std::move(fresh);
-}
-
-void Recorder::refresh_compacted(Duration age, WallTime now) {
-  const TopicPartition* oldest = nullptr;
-  std::int64_t begun = to_timestamp(now - std::chrono::floor<std::chrono::milliseconds>(age));
-  for (const auto& [partition, copy] : state_.copies) {
-    if (copy.begun >= begun || copy.start == copy.end || !copy.has_caught_up) continue;
-    const auto topic = state_.topics.find(partition.topic);
-    if (topic == state_.topics.end()) continue;
-    const auto policy = topic->second.effective.find("cleanup.policy");
-    if (policy == topic->second.effective.end() || !policy->second.contains("compact")) continue;
-    oldest = &partition;
-    begun = copy.begun;
-  }
-  if (oldest != nullptr) outdated_.insert(*oldest);
+  state_.renewals.erase(partition);
+  attempts_.erase(partition);
 }
 
 // ---- records ----
@@ -213,48 +203,73 @@ Result<CopyStep> Recorder::take(const TopicPartition& partition, const Fetched& 
   Copy* const copy = find(partition);
   ASSERT(copy != nullptr, "only a copied partition is fetched");
   const auto outdated = [&] {
-    outdated_.insert(partition);
+    copy_anew(partition);
     return CopyStep::outdated;
   };
-  if (fetched.diverges || fetched.error == ErrorCode::offset_out_of_range) return outdated();
+  const auto diverged = [&] {
+    if (copy->start < copy->end) diverged_.insert(partition);
+    return outdated();
+  };
+  if (fetched.diverges || fetched.error == ErrorCode::offset_out_of_range) return diverged();
   if (fetched.error != ErrorCode::none) return fail(fetched.error, "the fetch was rejected");
   if (fetched.repeats_last_batch) {
     const auto first = record::BatchIterator(fetched.records).next();
     if (!first || first->base_offset() >= copy->end) return CopyStep::waiting;
-    if (!is_last_of(*first, *copy)) return outdated();
+    if (!is_last_of(*first, *copy)) return diverged();
   }
-  Bytes converted;
-  if (record::holds_legacy(fetched.records))
-    converted = record::up_convert_all(fetched.records, record::ConvertedTo::store);
-  TRY(const Taken taken,
-      take_below(converted.empty() ? fetched.records : converted, *copy, target));
-  if (taken.has_gap && may_lack_tombstones(partition.topic, *copy, now)) return outdated();
+  TRY(const TakenBatches taken, take_below(fetched, *copy, target));
+  if (taken.has_gap && copy->start < copy->end) {
+    // Compaction has passed the copy. Between two points, delete.retention.ms may have had any
+    // value.
+    if (copy->has_caught_up) return outdated();
+    const std::int64_t needed = needed_retention(partition.topic, *copy, assumed_retention_ms, now);
+    if (needed != 0 && !state_.topics.contains(partition.topic)) return outdated();
+    copy->needed_retention = std::max(copy->needed_retention, needed);
+  }
   const bool advances = taken.to > copy->end;
-  if (advances) {
-    TRY(absorb(partition, *copy, taken.batches, taken.to));
-    copy->end = taken.to;
-    copy->epoch = taken.epoch;
-    copy->last_checksum = converted.empty() ? taken.checksum : 0;
-  }
-  if (taken.has_gap) copy->exact_from = std::max(copy->exact_from, fetched.high_watermark);
+  TRY(extend(partition, *copy, taken, now));
   if (copy->end < target && (target != log_end || copy->end < fetched.high_watermark))
     return advances ? CopyStep::advanced : CopyStep::waiting;
-  copy->has_caught_up = true;
+  // Below exact_from, further gaps are expected, and must not discard a long copy.
+  if (!copy->has_caught_up && copy->end >= copy->exact_from) {
+    copy->has_caught_up = true;
+    copy->first_bytes = copy->bytes.value_or(0);
+  }
   return CopyStep::done;
 }
 
-/// Compaction has passed the copy's end. Between two points, delete.retention.ms may have had any
-/// value. A first copy relies on it, but gets at least a minute, or it would never end.
-bool Recorder::may_lack_tombstones(const std::string& topic, const Copy& copy, WallTime now) const {
-  if (copy.start == copy.end) return false;
-  if (copy.has_caught_up) return true;
-  std::int64_t kept_ms = 86'400'000;
-  if (const auto known = state_.topics.find(topic); known != state_.topics.end()) {
-    const auto value = known->second.effective.find("delete.retention.ms");
-    if (value != known->second.effective.end())
-      kept_ms = text::number<std::int64_t>(value->second).value_or(kept_ms);
+/// For a copy that meets a gap. A tombstone outlives the values that it deletes by
+/// delete.retention.ms, so the result is 0 if the copy read its first record within that time.
+std::int64_t Recorder::needed_retention(const std::string& topic, const Copy& copy,
+                                        std::int64_t assumed_ms, WallTime now) const {
+  static const Topic unknown;
+  const auto row = state_.topics.find(topic);
+  const Topic& known = row == state_.topics.end() ? unknown : row->second;
+  if (!is_compacted(known).value_or(true)) return 0;  // the gaps of a restored log
+  const std::int64_t took = std::abs(to_timestamp(now) - copy.begun);
+  if (took < std::max(tombstone_retention(known), assumed_ms) || MUTANT("CPY2")) return 0;
+  return retention_for(took);
+}
+
+Result<> Recorder::extend(const TopicPartition& partition, Copy& copy, const TakenBatches& taken,
+                          WallTime now) {
+  if (taken.to == copy.end) return {};
+  ASSERT(taken.to > copy.end, "a copy only grows");
+  if (copy.start == copy.end) {  // it may have waited long for its turn
+    copy.begun = to_timestamp(now);
+    copy.bytes = 0;
+    copy.absent_offsets = copy.end.value();
+    copy.needed_retention = 0;
   }
-  return std::abs(to_timestamp(now) - copy.begun) >= std::max<std::int64_t>(kept_ms, 60'000);
+  const std::int64_t offsets = taken.to.value() - copy.end.value();
+  TRY(absorb(partition, copy, taken.batches, taken.to));
+  copy.end = taken.to;
+  copy.epoch = taken.last ? taken.last->leader_epoch() : no_epoch;  // one may begin in a gap
+  copy.last_checksum = taken.last && !taken.converted ? taken.last->crc() : 0;
+  copy.absent_offsets += offsets - taken.records;
+  if (copy.bytes) *copy.bytes += taken.batches.size();
+  if (taken.has_gap) copy.exact_from = std::max(copy.exact_from, taken.high_watermark);
+  return {};
 }
 
 Result<> Recorder::absorb(const TopicPartition& partition, Copy& copy, BytesView batches,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "copier.hpp"
 
+#include <cairn/base/assert.hpp>
+
 #include "gather.hpp"
 
 namespace cairn::backup_client {
@@ -12,6 +14,14 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::size_t partitions_per_fetch = 1000;
+/// The time for which tombstones must last begins with a renewal's first batch, so few run at once.
+constexpr std::size_t renewals_per_fetch = 8;
+/// A connection to S3 carries about 50 MB/s. Each upload holds a pack in memory.
+constexpr std::size_t uploads_at_once = 6;
+/// The next point waits for them.
+constexpr std::size_t uploads_between_cuts_for_renewals = 2;
+/// How long renewals keep the writer from the active partitions.
+constexpr Duration renewal_slice = 500ms;
 constexpr std::int32_t bytes_in_flight = 16 << 20, largest_fetch = 4 << 20,
                        smallest_fetch = 1 << 20;
 /// How long brokers may return nothing, as under a quota or while they read remote storage.
@@ -34,8 +44,8 @@ Task<> Copier::stop() {
 }
 
 Task<Result<>> Copier::copy(const backup::ClusterView& view, const backup::Offsets& targets,
-                            Failures& failures) {
-  CO_TRY(co_await run({view, targets, failures}));
+                            WallTime cut_time, Failures& failures) {
+  CO_TRY(co_await run({view, failures, &targets, cut_time}));
   for (const auto& [partition, target] : targets) {
     const backup::Copy* const copy = recorder_.copy(partition);
     if (copy == nullptr || copy->end != target)
@@ -50,13 +60,26 @@ Task<Result<>> Copier::follow_active(const backup::ClusterView& view, Instant un
     for (const TopicPartition& partition : *partitions) targets[partition] = backup::log_end;
   }
   Failures ignored;  // the next cut meets them again
-  co_return co_await run({view, targets, ignored, until});
+  CO_TRY(co_await run({view, ignored, &targets, {}, until}));
+  const Instant slice_end = std::min(until, clock().now() + renewal_slice);
+  co_return co_await run({view, renewal_failures_, nullptr, {}, slice_end});
+}
+
+Task<Result<>> Copier::renew(const backup::ClusterView& view, WallTime cut_time, Instant until) {
+  renewal_failures_ = {};
+  co_return co_await run({view, renewal_failures_, nullptr, cut_time, until});
 }
 
 Task<Result<>> Copier::run(Pass pass) {
-  for (const auto& [partition, target] : pass.targets) enqueue(pass, partition, target);
+  if (pass.renews()) {
+    enqueue_renewals(pass);
+  } else {
+    for (const auto& [partition, target] : *pass.targets) enqueue(pass, partition, target);
+  }
+  const bool has_deadline = pass.until != Instant::max();
   Instant advanced = clock().now(), saved = advanced;
-  while (!pass.queues.empty() && clock().now() < pass.until) {
+  while (!pass.queues.empty()) {
+    if (clock().now() >= pass.until) co_return Result<>();
     std::vector<Task<bool>> fetches;
     for (auto& [broker, queue] : pass.queues) fetches.push_back(fetch_from(pass, queue));
     const std::vector<bool> moved =
@@ -66,11 +89,13 @@ Task<Result<>> Copier::run(Pass pass) {
     if (std::ranges::count(moved, true) > 0) advanced = clock().now();
     if (clock().now() - advanced > longest_stall) break;
     if (recorder_.open_bytes() < options_.pack_bytes) continue;
-    CO_TRY(co_await upload_pack());
+    const std::size_t uploads =
+        pass.renews() && has_deadline ? uploads_between_cuts_for_renewals : uploads_at_once;
+    CO_TRY(co_await upload_pack(uploads));
     advanced = clock().now();
-    if (pass.until != Instant::max() || advanced - saved < progress_interval) continue;
+    if (has_deadline || advanced - saved < progress_interval) continue;
     backup::PointHeader progress{.cluster_id = pass.view.cluster_id,
-                                 .time = to_timestamp(clock().wall()),
+                                 .time = to_timestamp(pass.cut_time),
                                  .selection = options_.selection.words()};
     CO_TRY(co_await store_point(std::move(progress)));
     saved = advanced = clock().now();
@@ -98,18 +123,36 @@ void Copier::enqueue(Pass& pass, const TopicPartition& partition, Offset target)
   }
 }
 
-FetchWish Copier::wish_for(const TopicPartition& partition) const {
-  const backup::Copy& copy = *recorder_.copy(partition);
+/// The oldest first, so that one which has begun is finished.
+void Copier::enqueue_renewals(Pass& pass) {
+  std::map<backup::CopyId, TopicPartition> by_age;
+  for (const auto& [partition, renewal] : recorder_.state().renewals)
+    by_age[renewal.id] = partition;
+  for (const auto& [id, partition] : by_age) {
+    const BrokerId leader = pass.view.leader_of(partition).broker;
+    if (leader == no_broker || pass.failures.has(partition)) continue;
+    // It may have caught up already, and need no fetch.
+    if (take_renewal(pass, partition, {})) pass.queues[leader].push_back(partition);
+  }
+}
+
+const backup::Copy* Copier::copy_of(const Pass& pass, const TopicPartition& partition) const {
+  return pass.renews() ? recorder_.renewal(partition) : recorder_.copy(partition);
+}
+
+FetchWish Copier::wish_for(const Pass& pass, const TopicPartition& partition) const {
+  const backup::Copy& copy = *copy_of(pass, partition);
   if (copy.start == copy.end) return {partition, copy.end, no_epoch};
-  const bool compares = copy.last_checksum != 0 && !compared_.contains(partition);
+  const bool compares = !pass.renews() && copy.last_checksum != 0 && !compared_.contains(partition);
   return {partition, compares ? copy.end - 1 : copy.end, copy.epoch};
 }
 
 Task<bool> Copier::fetch_from(Pass& pass, std::deque<TopicPartition>& queue) {
   if (!source_.is_connected(pass.view.leader_of(queue.front()).broker)) compared_.clear();
   std::vector<FetchWish> wishes;
-  for (; !queue.empty() && wishes.size() < partitions_per_fetch; queue.pop_front())
-    wishes.push_back(wish_for(queue.front()));
+  const std::size_t most = pass.renews() ? renewals_per_fetch : partitions_per_fetch;
+  for (; !queue.empty() && wishes.size() < most; queue.pop_front())
+    wishes.push_back(wish_for(pass, queue.front()));
   const std::int32_t bytes =
       std::clamp(bytes_in_flight / static_cast<std::int32_t>(pass.queues.size()), smallest_fetch,
                  largest_fetch);
@@ -122,16 +165,17 @@ Task<bool> Copier::fetch_from(Pass& pass, std::deque<TopicPartition>& queue) {
   std::size_t unchanged = 0;
   std::vector<TopicPartition> left;
   for (const FetchWish& wish : wishes) {
-    const backup::Copy& copy = *recorder_.copy(wish.partition);
-    const Offset before = copy.end;
+    const Offset before = copy_of(pass, wish.partition)->end;
     // A broker omits all partitions while the user is over its quota.
     if (const auto row = result->partitions.find(wish.partition); row != result->partitions.end()) {
       backup::Fetched fetched = row->second;
       fetched.repeats_last_batch = wish.offset < before;
-      if (!take(pass, wish.partition, fetched)) continue;
+      const bool has_more = pass.renews() ? take_renewal(pass, wish.partition, fetched)
+                                          : take(pass, wish.partition, fetched);
+      if (!has_more) continue;
     }
     left.push_back(wish.partition);
-    if (copy.end == before) ++unchanged;
+    if (copy_of(pass, wish.partition)->end == before) ++unchanged;
   }
   // A partition is finished before the next begins, so that its extents are few and large.
   const bool has_moved = unchanged < wishes.size();
@@ -145,7 +189,7 @@ bool Copier::take(Pass& pass, const TopicPartition& partition, const backup::Fet
   const Offset before = copy.end;
   const std::size_t bytes_before = recorder_.open_bytes();
   const Result<CopyStep> step =
-      recorder_.take(partition, fetched, pass.targets.at(partition), clock().wall());
+      recorder_.take(partition, fetched, pass.targets->at(partition), clock().wall());
   if (!step) {
     pass.failures.add(partition, step.error());
     return false;
@@ -165,11 +209,26 @@ bool Copier::take(Pass& pass, const TopicPartition& partition, const backup::Fet
   return step != CopyStep::done;
 }
 
+bool Copier::take_renewal(Pass& pass, const TopicPartition& partition,
+                          const backup::Fetched& fetched) {
+  // The log start has passed it, or the log is shorter. The next cut finds either.
+  if (fetched.error == ErrorCode::offset_out_of_range) return false;
+  const std::size_t bytes_before = recorder_.open_bytes();
+  const Result<CopyStep> step = recorder_.take_renewal(partition, fetched, clock().wall());
+  if (!step) {
+    pass.failures.add(partition, step.error());
+    return false;
+  }
+  if (options_.on_copied) options_.on_copied(recorder_.open_bytes() - bytes_before);
+  return step != CopyStep::done;
+}
+
 // ---- the store ----
 
 Task<Result<>> Copier::store_point(backup::PointHeader header) {
-  CO_TRY(co_await upload_pack());
-  CO_TRY(co_await await_upload());
+  CO_TRY(co_await upload_pack(uploads_at_once));
+  CO_TRY(co_await await_uploads(0));
+  if (header.kind != backup::PointKind::partial && spares_.size() > 1) spares_.resize(1);
   const std::uint64_t last = recorder_.last_point().header.number;
   // A point that follows a deleted one, or fills a gap that `prune` left, could not be restored.
   if (last != 0 && !recorder_.last_point().has_skipped) {
@@ -177,6 +236,7 @@ Task<Result<>> Copier::store_point(backup::PointHeader header) {
   } else {
     CO_TRY(co_await check_none_after(repository_, last));
   }
+  ASSERT(uploading_ == 0 && uploaded_, "a point follows its packs");
   const Bytes point = recorder_.encode_next(std::move(header));
   CO_TRY(co_await repository_.create_point(last + 1, point));
   // A gap can also open after that check. A continuous writer finds out before its next point.
@@ -189,25 +249,32 @@ Task<Result<>> Copier::store_point(backup::PointHeader header) {
   co_return Result<>();
 }
 
-/// One pack is uploaded while the next one fills.
-Task<Result<>> Copier::upload_pack() {
-  CO_TRY(co_await await_upload());
-  if (std::optional<backup::BuiltPack> pack = recorder_.close_pack(std::move(spare_))) {
-    is_uploading_ = true;
+/// Packs are uploaded while the next one fills.
+Task<Result<>> Copier::upload_pack(std::size_t most_uploads) {
+  // A folder has one lock for all writes.
+  CO_TRY(co_await await_uploads(repository_.is_folder() ? 0 : most_uploads - 1));
+  Bytes spare;
+  if (!spares_.empty()) {
+    spare = std::move(spares_.back());
+    spares_.pop_back();
+  }
+  if (std::optional<backup::BuiltPack> pack = recorder_.close_pack(std::move(spare))) {
+    ++uploading_;
     uploads_.spawn(upload(*std::move(pack)));
   }
   co_return Result<>();
 }
 
 Task<> Copier::upload(backup::BuiltPack pack) {
-  uploaded_ = co_await repository_.create_pack(pack);
-  spare_ = std::move(pack.bytes);
-  is_uploading_ = false;
+  const Result<> created = co_await repository_.create_pack(pack);
+  if (uploaded_) uploaded_ = created;
+  spares_.push_back(std::move(pack.bytes));
+  --uploading_;
   upload_ended_.set();
 }
 
-Task<Result<>> Copier::await_upload() {
-  while (is_uploading_) {
+Task<Result<>> Copier::await_uploads(std::size_t most_left) {
+  while (uploading_ > most_left && uploaded_) {
     if (!co_await upload_ended_.wait()) co_return fail(ErrorCode::request_timed_out, "cancelled");
   }
   co_return uploaded_;

@@ -19,12 +19,16 @@ class Copier {
       : repository_(repository), source_(source), recorder_(recorder), options_(options) {}
   runtime::Task<> stop();
 
-  /// Copies each partition up to its target, or adds it to `failures`. Fails if the store does.
+  /// Copies each partition up to its target, or adds it to `failures`. Fails if the store does. The
+  /// partial points that save its progress have the time of the cut, as they have nothing later.
   runtime::Task<Result<>> copy(const backup::ClusterView& view, const backup::Offsets& targets,
-                               Failures& failures);
+                               WallTime cut_time, Failures& failures);
   /// Copies what is new in the partitions that had records since the last point but one, so that
-  /// the load is even, and retention does not overtake them.
+  /// the load is even, and retention does not overtake them. Then it advances renewals for a while.
   runtime::Task<Result<>> follow_active(const backup::ClusterView& view, Instant until);
+  /// Advances all renewals, also those that have failed since the last cut.
+  runtime::Task<Result<>> renew(const backup::ClusterView& view, WallTime cut_time, Instant until);
+  const Failures& renewal_failures() const { return renewal_failures_; }
   runtime::Task<Result<>> store_point(backup::PointHeader header);
   /// Whether a copy was found outdated since the last call.
   bool take_outdated() { return std::exchange(has_outdated_, false); }
@@ -33,22 +37,28 @@ class Copier {
   using Queues = std::map<BrokerId, std::deque<TopicPartition>>;
   struct Pass {
     const backup::ClusterView& view;
-    const backup::Offsets& targets;
     Failures& failures;
+    const backup::Offsets* targets = nullptr;  // null: it advances the renewals
+    WallTime cut_time = {};
     Instant until = Instant::max();
     Queues queues = {};
+
+    bool renews() const { return targets == nullptr; }
   };
 
   runtime::Task<Result<>> run(Pass pass);
   void enqueue(Pass& pass, const TopicPartition& partition, Offset target);
-  FetchWish wish_for(const TopicPartition& partition) const;
+  void enqueue_renewals(Pass& pass);
+  const backup::Copy* copy_of(const Pass& pass, const TopicPartition& partition) const;
+  FetchWish wish_for(const Pass& pass, const TopicPartition& partition) const;
   /// Returns whether a partition advanced or ended.
   runtime::Task<bool> fetch_from(Pass& pass, std::deque<TopicPartition>& queue);
-  /// Returns whether more is left.
+  /// Both return whether more is left.
   bool take(Pass& pass, const TopicPartition& partition, const backup::Fetched& fetched);
-  runtime::Task<Result<>> upload_pack();
+  bool take_renewal(Pass& pass, const TopicPartition& partition, const backup::Fetched& fetched);
+  runtime::Task<Result<>> upload_pack(std::size_t most_uploads);
   runtime::Task<> upload(backup::BuiltPack pack);
-  runtime::Task<Result<>> await_upload();
+  runtime::Task<Result<>> await_uploads(std::size_t most_left);
   runtime::Clock& clock() { return repository_.shard().clock(); }
 
   Repository& repository_;
@@ -60,9 +70,11 @@ class Copier {
   /// Those whose last batch the source has confirmed on its present connection.
   std::set<TopicPartition> compared_;
   std::set<TopicPartition> active_, active_before_;
-  bool has_outdated_ = false, is_uploading_ = false;
-  Result<> uploaded_;
-  Bytes spare_;  // the memory of the last uploaded pack
+  Failures renewal_failures_;
+  bool has_outdated_ = false;
+  std::size_t uploading_ = 0;
+  Result<> uploaded_;          // the first failure
+  std::vector<Bytes> spares_;  // the memory of uploaded packs
   runtime::Event upload_ended_;
   runtime::TaskGroup uploads_{repository_.shard().context()};
 };

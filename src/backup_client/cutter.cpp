@@ -9,21 +9,8 @@ using runtime::Task;
 namespace {
 
 constexpr int most_passes = 4, most_cuts = 10, cuts_before_hold = 3, most_holds = 2;
-/// No topic has this name, so only a user who may not describe all topics is denied it.
-constexpr const char* any_topic = "cairn-backup-permission-probe";
-
-/// The names and prefixes in deny ACLs. Those may apply to this user.
-std::set<std::string> denied_topics(const backup::State& state,
-                                    const backup::Selection& selection) {
-  constexpr std::int8_t topic = 2, deny = 2;
-  std::set<std::string> names;
-  for (const auto& [acl, is_there] : state.acls) {
-    if (acl.resource_type == topic && acl.permission == deny && acl.name != "*" &&
-        selection.contains(acl.name))
-      names.insert(acl.name);
-  }
-  return names;
-}
+/// The longest that renewals delay a point of a continuous writer, beyond their last fetch.
+constexpr Duration longest_renewal_delay = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -37,7 +24,8 @@ Cutter::Cutter(Clients& clients, Source& source, backup::Recorder& recorder, Cop
       cluster_id_(std::move(cluster_id)) {}
 
 Task<Result<backup::PointHeader>> Cutter::cut_and_copy() {
-  recorder_.refresh_compacted(options_.compacted_age, clock().wall());
+  const WallTime old_before =
+      clock().wall() - std::chrono::floor<std::chrono::milliseconds>(options_.compacted_age);
   for (int pass = 1;; ++pass) {
     Attempt attempt;
     CO_TRY(co_await prepare(attempt));
@@ -50,6 +38,13 @@ Task<Result<backup::PointHeader>> Cutter::cut_and_copy() {
     CO_TRY(co_await copy_to_cut(attempt));
     std::ranges::move(attempt.failures.sentences(), std::back_inserter(attempt.flaws));
     if (!attempt.flaws.empty() && attempt.may_improve && pass < most_passes) continue;
+    CO_TRY(co_await renew(attempt, old_before));
+    // A renewal that has met compaction beyond this cut needs a later one.
+    if (options_.runs_once && attempt.flaws.empty() && !recorder_.state().renewals.empty() &&
+        pass < most_passes)
+      continue;
+    report_renewals(attempt);
+    std::ranges::move(recorder_.doubtful_copies(), std::back_inserter(attempt.flaws));
     co_return backup::PointHeader{
         .cluster_id = cluster_id_,
         .time = to_timestamp(attempt.time),
@@ -79,27 +74,30 @@ Task<Result<>> Cutter::prepare(Attempt& attempt) {
   CO_TRY(view_, co_await survey());
   backup::State& state = recorder_.state();
   co_await settings_.read_cluster(view_, state);
-  CO_TRY(co_await find_hidden());
-  if (recorder_.is_of_rebuilt_cluster(view_, hidden_) && !options_.may_drop_topics) {
+  std::vector<std::string> probes =
+      hidden_.begin_probe(state, view_, options_.selection, clock().now());
+  CO_TRY(std::set<std::string> denied, co_await source_.hidden(std::move(probes)));
+  hidden_.note_denied(std::move(denied));
+  const std::set<std::string>& hidden = hidden_.all();
+  if (recorder_.is_of_rebuilt_cluster(view_, hidden) && !options_.may_drop_topics) {
     co_return invalid(
         "the cluster has none of the backup's topics, as after the loss of its disks; run `cairn "
-        "restore` first, and then continue with another URL, or once with --drop-topics");
+        "restore` first, and then continue with another URL; or, if the topics were deleted on "
+        "purpose, run the backup once with --drop-topics");
   }
-  recorder_.follow(view_, hidden_);
+  recorder_.follow(view_, hidden);
   co_await leave_out_imports();
-  if (is_offsets_log_denied_ || hidden_.contains(std::string(backup::offsets_topic))) {
+  if (is_offsets_log_denied_ || hidden.contains(std::string(backup::offsets_topic))) {
     co_await settings_.fetch_group_offsets(state);
   } else {
     settings_.forget_group_offsets(state);
   }
-  std::vector<std::string> unseen(hidden_.begin(), hidden_.end());
-  std::erase_if(unseen, [this](const std::string& name) { return guessed_.contains(name); });
-  if (!unseen.empty()) {
+  if (const std::vector<std::string> unseen = hidden_.needed(); !unseen.empty()) {
     attempt.flaws.push_back(backup::some_of(unseen) +
                             ": the user lacks the Read permission on the topic");
   }
-  const auto is_absent = [this](const auto& row) {
-    return !view_.topics.contains(row.first) && !hidden_.contains(row.first);
+  const auto is_absent = [&](const auto& row) {
+    return !view_.topics.contains(row.first) && !hidden.contains(row.first);
   };
   if (std::ranges::any_of(state.topics, is_absent))
     attempt.flaws.emplace_back("a topic may have been deleted, but not all brokers respond");
@@ -115,30 +113,6 @@ Task<Result<>> Cutter::prepare(Attempt& attempt) {
   const backup::Offsets starts =
       co_await source_.list_offsets(view_, all, LogEnd::earliest, attempt.failures);
   recorder_.note_starts(starts, now);
-  co_return Result<>();
-}
-
-/// Metadata omits a topic that the user may not describe, as if it did not exist. Each denial is an
-/// entry in the audit log, so known ones are seldom checked again.
-Task<Result<>> Cutter::find_hidden() {
-  std::set<std::string> absent{std::string(backup::offsets_topic),
-                               std::string(backup::transactions_topic)};
-  for (const auto& [name, topic] : recorder_.state().topics) {
-    if (options_.selection.contains(name)) absent.insert(name);
-  }
-  for (const std::string& entry : options_.selection.included) {
-    if (!entry.ends_with('*') && options_.selection.contains(entry)) absent.insert(entry);
-  }
-  guessed_ = denied_topics(recorder_.state(), options_.selection);
-  if (options_.selection.included.empty()) guessed_.insert(any_topic);
-  std::erase_if(guessed_, [&](const std::string& name) { return !absent.insert(name).second; });
-  std::erase_if(absent, [this](const std::string& name) { return view_.topics.contains(name); });
-  const bool is_due = clock().now() >= look_for_hidden_at_;
-  if (is_due) look_for_hidden_at_ = clock().now() + std::chrono::minutes(1);
-  std::erase_if(hidden_, [&](const std::string& name) { return is_due || !absent.contains(name); });
-  std::erase_if(absent, [this](const std::string& name) { return hidden_.contains(name); });
-  CO_TRY(std::set<std::string> denied, co_await source_.hidden({absent.begin(), absent.end()}));
-  hidden_.merge(denied);
   co_return Result<>();
 }
 
@@ -184,12 +158,12 @@ Task<Result<bool>> Cutter::read_ends(Attempt& attempt, bool holds) {
   attempt.time = clock().wall();
   if (holds && !is_hold_denied_)
     co_await source_.hold_commits(view_, protocol::CommitHold::release);
-  CO_TRY(co_await copier_.copy(view_, after, failures));
+  CO_TRY(co_await copier_.copy(view_, after, attempt.time, failures));
   co_return recorder_.has_no_commit_since(before);
 }
 
 Task<Result<>> Cutter::copy_to_cut(Attempt& attempt) {
-  CO_TRY(co_await copier_.copy(view_, attempt.ends, attempt.failures));
+  CO_TRY(co_await copier_.copy(view_, attempt.ends, attempt.time, attempt.failures));
   const std::vector<TopicPartition> compacted = recorder_.compacted_past(attempt.ends);
   for (const TopicPartition& partition : compacted)
     attempt.failures.add(partition, "compaction has removed records in favour of later ones");
@@ -200,22 +174,35 @@ Task<Result<>> Cutter::copy_to_cut(Attempt& attempt) {
   co_return Result<>();
 }
 
+// ---- after the cut ----
+
+/// A continuous writer also advances renewals between its cuts, unless those take all its time.
+Task<Result<>> Cutter::renew(const Attempt& attempt, WallTime old_before) {
+  const backup::LogSizes sizes =
+      co_await source_.log_sizes(view_, recorder_.partitions_to_measure());
+  recorder_.begin_renewals(old_before, sizes, clock().wall());
+  const Duration share = std::min(options_.interval / 4, longest_renewal_delay);
+  const Instant until = options_.runs_once ? Instant::max() : clock().now() + share;
+  co_return co_await copier_.renew(view_, attempt.time, until);
+}
+
+void Cutter::report_renewals(const Attempt& attempt) {
+  if (!attempt.flaws.empty()) return;  // they have the same cause
+  std::vector<std::string> problems = recorder_.abandoned_renewals();
+  std::ranges::move(copier_.renewal_failures().sentences(), std::back_inserter(problems));
+  for (const std::string& problem : problems) {
+    if (options_.on_problem && std::ranges::count(renewal_problems_, problem) == 0)
+      options_.on_problem("the backup keeps overwritten values of " + problem);
+  }
+  renewal_problems_ = std::move(problems);
+}
+
 std::vector<std::string> Cutter::omissions() const {
   std::vector<std::string> all = settings_.omissions();
-  if (hidden_.contains(any_topic)) {
-    all.emplace_back(
-        "any topic that the user may not describe: grant Read on all topics, or name the topics "
-        "with --topic");
-  }
-  for (const std::string& name : guessed_) {
-    if (hidden_.contains(name) && !hidden_.contains(any_topic)) {
-      all.push_back(fmt::format(
-          "the topics that an ACL on {} denies to the user: remove it, or use --exclude", name));
-    }
-  }
+  std::ranges::move(hidden_.omissions(), std::back_inserter(all));
   for (const std::string& entry : options_.selection.included) {
     const auto is_named = [&](const auto& row) { return backup::matches(entry, row.first); };
-    if (std::ranges::any_of(recorder_.state().topics, is_named) || hidden_.contains(entry))
+    if (std::ranges::any_of(recorder_.state().topics, is_named) || hidden_.all().contains(entry))
       continue;
     all.push_back(fmt::format("{}: {}", entry,
                               importing_.contains(entry)

@@ -3,6 +3,8 @@
 // Owner: a session of the writer.
 #pragma once
 
+#include <cairn/backup/hidden_topics.hpp>
+
 #include "copier.hpp"
 #include "settings_reader.hpp"
 
@@ -28,11 +30,12 @@ class Cutter {
 
   runtime::Task<Result<backup::ClusterView>> survey();
   runtime::Task<Result<>> prepare(Attempt& attempt);
-  runtime::Task<Result<>> find_hidden();
   runtime::Task<> leave_out_imports();
   runtime::Task<Result<>> take_cut(Attempt& attempt);
   runtime::Task<Result<bool>> read_ends(Attempt& attempt, bool holds);
   runtime::Task<Result<>> copy_to_cut(Attempt& attempt);
+  runtime::Task<Result<>> renew(const Attempt& attempt, WallTime old_before);
+  void report_renewals(const Attempt& attempt);
   std::vector<std::string> omissions() const;
   runtime::Clock& clock() { return clients_.cluster().shard().clock(); }
 
@@ -45,9 +48,9 @@ class Cutter {
   SettingsReader settings_{clients_};
   backup::ClusterView view_;
   std::map<backup::CutStep, std::vector<TopicPartition>> steps_;
-  std::set<std::string> hidden_, importing_;
-  std::set<std::string> guessed_;  // names that are probed although no such topic is known
-  Instant look_for_hidden_at_{};
+  backup::HiddenTopics hidden_;
+  std::set<std::string> importing_;
+  std::vector<std::string> renewal_problems_;  // that were reported last
   bool is_offsets_log_denied_ = false, is_hold_denied_ = false, needed_hold_ = false;
 };
 

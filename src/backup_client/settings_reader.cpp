@@ -3,6 +3,7 @@
 
 #include <cairn/backup/heartbeat.hpp>
 #include <cairn/base/text.hpp>
+#include <cairn/config/describe.hpp>
 #include <cairn/config/topic_config.hpp>
 #include <cairn/protocol/messages/describe_configs.hpp>
 #include <cairn/protocol/messages/list_config_resources.hpp>
@@ -25,12 +26,12 @@ constexpr const char* fetched_offsets = "the groups' offsets";
 
 void take_settings(const protocol::DescribeConfigsResponse::DescribeConfigsResult& result,
                    backup::Topic& topic) {
-  constexpr std::int8_t of_topic = 1;
   topic.has_settings = true;
   topic.overrides.clear();
   for (const auto& entry : result.configs) {
     if (!entry.value) continue;
-    if (entry.config_source == of_topic) topic.overrides[entry.name] = *entry.value;
+    if (entry.config_source == std::to_underlying(config::ConfigSource::dynamic_topic))
+      topic.overrides[entry.name] = *entry.value;
     if (entry.name == "delete.retention.ms" ||
         std::ranges::count(backup::inherited_keys, entry.name) > 0)
       topic.effective[entry.name] = *entry.value;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "source.hpp"
 
+#include <cairn/protocol/messages/describe_log_dirs.hpp>
 #include <cairn/protocol/messages/fetch.hpp>
 #include <cairn/protocol/messages/list_offsets.hpp>
 #include <cairn/protocol/messages/list_transactions.hpp>
@@ -45,6 +46,18 @@ void collect_offsets(const protocol::ListOffsetsResponse& response, backup::Offs
         failures.add(partition, Error{one.error_code});
       } else if (one.offset >= 0) {
         found[partition] = Offset(one.offset);
+      }
+    }
+  }
+}
+
+void collect_sizes(const protocol::DescribeLogDirsResponse& response, backup::LogSizes& sizes) {
+  for (const auto& directory : response.results) {
+    for (const auto& topic : directory.topics) {
+      for (const auto& one : topic.partitions) {
+        if (one.is_future_key || one.partition_size < 0) continue;
+        sizes[{topic.name, PartitionIndex(one.partition_index)}] =
+            static_cast<std::uint64_t>(one.partition_size);
       }
     }
   }
@@ -148,6 +161,35 @@ Task<backup::Offsets> Source::list_offsets(const ClusterView& view,
     }
   }
   co_return found;
+}
+
+Task<backup::LogSizes> Source::log_sizes(const ClusterView& view,
+                                         std::vector<TopicPartition> partitions) {
+  backup::LogSizes sizes;
+  if (cluster_.now() < measure_again_at_) co_return sizes;
+  std::map<BrokerId, std::vector<protocol::DescribeLogDirsRequest::DescribableLogDirTopic>> led;
+  for (const TopicPartition& partition : partitions) {
+    const BrokerId leader = view.leader_of(partition).broker;
+    if (leader == no_broker) continue;
+    auto& topics = led[leader];
+    if (topics.empty() || topics.back().topic != partition.topic)
+      topics.push_back({.topic = partition.topic});
+    topics.back().partitions.push_back(partition.partition.value());
+  }
+  std::vector<Task<Result<protocol::DescribeLogDirsResponse>>> calls;
+  for (auto& [broker, topics] : led) {
+    protocol::DescribeLogDirsRequest request;
+    request.topics = std::move(topics);
+    calls.push_back(cluster_.call(broker, Channel::control, std::move(request), soon()));
+  }
+  const auto responses = co_await gather(cluster_.shard().context(), std::move(calls));
+  for (const auto& response : responses) {
+    if (!response) continue;
+    // Before version 3, a denial has no error code.
+    if (response->results.empty()) measure_again_at_ = cluster_.now() + std::chrono::minutes(1);
+    collect_sizes(*response, sizes);
+  }
+  co_return sizes;
 }
 
 Task<bool> Source::hold_commits(const ClusterView& view, protocol::CommitHold hold) {

@@ -50,6 +50,9 @@ class Source {
   runtime::Task<backup::Offsets> list_offsets(const backup::ClusterView& view,
                                               const std::vector<TopicPartition>& partitions,
                                               LogEnd which, Failures& failures);
+  /// Lacks the partitions whose leader does not respond, or denies the request.
+  runtime::Task<backup::LogSizes> log_sizes(const backup::ClusterView& view,
+                                            std::vector<TopicPartition> partitions);
   /// Apache Kafka ignores the request. False if the user lacks the permission.
   runtime::Task<bool> hold_commits(const backup::ClusterView& view, protocol::CommitHold hold);
   /// False if the next fetch needs a new connection, so the broker may have restarted.
@@ -63,6 +66,7 @@ class Source {
   Instant soon() { return cluster_.now() + std::chrono::seconds(5); }
 
   client::Cluster& cluster_;
+  Instant measure_again_at_{};  // each denial is an entry in the audit log
 };
 
 }  // namespace cairn::backup_client

@@ -2,9 +2,15 @@
 // Turns what a writer reads from the source into packs and points. Invariants: a copy's end is what
 // the packs hold, including the open one, and never passes the cut that it is copied to. A copy
 // that no longer continues the source's log is replaced by a new one, so earlier points stay valid.
+// A renewal is a second copy of a compacted partition. It never passes the first, and:
+//   begins               when the copy is old, too large, or may lack tombstones
+//   replaces the copy    at its end, if every later cut can be exact with it
+//   begins again         once, if it may lack tombstones; or when the log start passes it
+//   is discarded         otherwise, and with its copy
 // Pure. Owner: the writer, for one session.
 #pragma once
 
+#include <cairn/backup/compaction.hpp>
 #include <cairn/backup/cut.hpp>
 #include <cairn/backup/pack.hpp>
 #include <cairn/backup/point.hpp>
@@ -33,6 +39,8 @@ enum class CopyStep : std::uint8_t {
 /// As a target: all that is committed.
 inline constexpr Offset log_end{INT64_MAX};
 
+struct TakenBatches;
+
 class Recorder {
  public:
   /// Continues after `last`, whose number is 0 in a new backup.
@@ -53,9 +61,8 @@ class Recorder {
   /// REQUIRES: they were read before the cut, because a later start may exclude records that a
   /// group of the cut has yet to read.
   void note_starts(const Offsets& starts, WallTime now);
-  /// Has the oldest copy of a compacted partition begin anew, if it is that old.
-  void refresh_compacted(Duration age, WallTime now);
-  void copy_anew(const TopicPartition& partition) { outdated_.insert(partition); }
+  /// Discards the partition's renewal at once, and its copy at the next note_starts().
+  void copy_anew(const TopicPartition& partition);
 
   Result<CopyStep> take(const TopicPartition& partition, const Fetched& fetched, Offset target,
                         WallTime now);
@@ -63,6 +70,21 @@ class Recorder {
   bool has_no_commit_since(const Offsets& before) const;
   /// The partitions in which compaction has removed records that the cut needs.
   std::vector<TopicPartition> compacted_past(const Offsets& cut) const;
+
+  /// A flaw for the copies that may lack tombstones, with the remedy.
+  std::vector<std::string> doubtful_copies() const;
+
+  /// The partitions whose sizes begin_renewals() uses.
+  std::vector<TopicPartition> partitions_to_measure() const;
+  /// Renews the copies that began before `old_before`, are too large, or may lack tombstones.
+  void begin_renewals(WallTime old_before, const LogSizes& sizes, WallTime now);
+  /// Null if the partition has none.
+  const Copy* renewal(const TopicPartition& partition) const;
+  /// As take(), up to the end of the partition's copy. `done` also if the renewal has ended.
+  Result<CopyStep> take_renewal(const TopicPartition& partition, const Fetched& fetched,
+                                WallTime now);
+  /// The sound copies whose renewals were too slow for their tombstones, with the remedy.
+  std::vector<std::string> abandoned_renewals() const;
 
   std::size_t open_bytes() const { return open_pack_.bytes(); }
   /// Nothing if it is empty. The caller stores it before the next point.
@@ -75,10 +97,26 @@ class Recorder {
   void note_stored(BytesView point);
 
  private:
+  /// The renewals of a partition since the last one that succeeded.
+  struct Attempts {
+    std::uint64_t oversized_bytes = 0;  // of the copy, if its size was the reason
+    int slow_passes = 0;                // that may have lacked tombstones
+    std::int64_t absent_offsets = 0, needed_retention = 0;  // of the last of those
+    WallTime retry_at = {};
+  };
+
   Copy* find(const TopicPartition& partition);
   void begin_copy(const TopicPartition& partition, Offset start, WallTime now);
-  bool may_lack_tombstones(const std::string& topic, const Copy& copy, WallTime now) const;
+  LastSeen last_stored() const;
+  void note_divergence(const TopicPartition& partition, const Copy& copy, WallTime now);
+  std::int64_t needed_retention(const std::string& topic, const Copy& copy, std::int64_t assumed_ms,
+                                WallTime now) const;
+  Result<> extend(const TopicPartition& partition, Copy& copy, const TakenBatches& taken,
+                  WallTime now);
   Result<> absorb(const TopicPartition& partition, Copy& copy, BytesView batches, Offset to);
+  void begin_renewal(const TopicPartition& partition, WallTime now);
+  CopyStep end_renewal(const TopicPartition& partition, WallTime now);
+  void postpone_renewal(const TopicPartition& partition, WallTime now);
 
   Point last_;
   State state_;
@@ -88,6 +126,8 @@ class Recorder {
   TopicId offsets_topic_id_, transactions_topic_id_;
   PackBuilder open_pack_;
   std::set<TopicPartition> outdated_;
+  std::set<TopicPartition> diverged_;  // of those, the ones whose log lacks the copy's end
+  std::map<TopicPartition, Attempts> attempts_;
   /// Of __transaction_state, which each session reads from its start.
   std::map<TopicPartition, std::pair<Copy, CommitWatch>> watches_;
 };

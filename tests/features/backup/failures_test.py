@@ -214,7 +214,7 @@ def test_a_source_whose_files_were_replaced_is_not_taken_for_the_same(node, cli,
     restart_with(folder / "snapshot")
     for value in ("kept", "last"):
         cli("produce", "t", stdin=value + "\n")
-    backup.once()
+    backup.once(code=3)
     node.settings["cairn.cluster.id"] = backup.listed()["cluster_id"]
     (folder / "empty").mkdir()
     restart_with(folder / "empty")

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a backup notices when its source has lost records or topics, or hides them.
+#include <cairn/backup/hidden_topics.hpp>
+
+#include "backup_stage.hpp"
+
+namespace cairn::backup {
+namespace {
+
+class SourceLoss : public Backup {
+ protected:
+  void SetUp() override {
+    Backup::SetUp();
+    take(orders, {batch_of(0, "ab")}, 2);
+    store_point();
+  }
+
+  std::vector<std::string> losses_after(const Fetched& fetched, std::int64_t start = 0) {
+    EXPECT_EQ(recorder.take(orders, fetched, log_end, now), CopyStep::outdated);
+    recorder.note_starts({{orders, Offset(start)}}, now);
+    std::vector<std::string> all;
+    for (const auto& [copy, loss] : store_point_and_reload()) all.push_back(describe(loss));
+    return all;
+  }
+
+  const Rows<CopyId, Loss>& store_point_and_reload() {
+    store_point();
+    return recorder.last_point().state.losses;
+  }
+};
+
+}  // namespace
+
+TEST_F(SourceLoss, names_the_last_point_of_a_wiped_partition_CPY5) {
+  EXPECT_THAT(losses_after({.error = ErrorCode::offset_out_of_range}),
+              testing::ElementsAre(
+                  testing::AllOf(testing::HasSubstr("lost records of orders-0 below offset 2"),
+                                 testing::EndsWith("--point 1"))));
+  recorder.drop_topic(orders.topic);
+  EXPECT_EQ(store_point_and_reload().size(), 1U);
+}
+
+TEST_F(SourceLoss, names_the_exact_point_before_an_inexact_one) {
+  recorder.note_stored(recorder.encode_next({.kind = PointKind::inexact}));
+  EXPECT_THAT(losses_after({.diverges = true}),
+              testing::ElementsAre(
+                  testing::EndsWith("--point 2 --inexact, and the last exact one before it is 1")));
+}
+
+TEST_F(SourceLoss, is_recorded_for_a_log_that_was_rolled_back_and_has_grown) {
+  const Bytes other = batch_of(0, "ax");
+  EXPECT_EQ(losses_after({.records = other, .repeats_last_batch = true}).size(), 1U);
+}
+
+TEST_F(SourceLoss, is_not_recorded_for_compaction_retention_or_a_requested_copy) {
+  const Bytes later = batch_of(5, "c");
+  EXPECT_THAT(losses_after({.records = later}), testing::IsEmpty());
+  take(orders, {batch_of(5, "c")}, 6);
+  store_point();
+  recorder.copy_anew(orders);
+  recorder.note_starts({{orders, Offset(0)}}, now);
+  take(orders, {batch_of(5, "c")}, 6);
+  store_point();
+  EXPECT_THAT(losses_after({.error = ErrorCode::offset_out_of_range}, 6), testing::IsEmpty());
+}
+
+TEST_F(SourceLoss, does_not_make_an_empty_copy_skip_the_records_of_the_new_log) {
+  recorder.note_starts({{orders, Offset(2)}}, now);
+  recorder.note_starts({{orders, Offset(0)}}, now);
+  EXPECT_EQ(recorder.copy(orders)->end, Offset(0));
+}
+
+TEST_F(SourceLoss, is_counted_when_its_row_is_removed_CPY6) {
+  Rows<CopyId, Loss> losses;
+  add_loss(1, {.partition = orders, .kind = LossKind::diverged}, losses);
+  for (CopyId id = 2; id < 105; ++id) add_loss(id, {.partition = orders}, losses);
+  EXPECT_EQ(losses.size(), 101U);
+  EXPECT_TRUE(losses.contains(1));
+  EXPECT_THAT(describe(losses.at(5)), testing::EndsWith("no longer listed: 3"));
+}
+
+TEST_F(SourceLoss, of_a_whole_cluster_without_groups_is_recognized_CPY7) {
+  recorder = Recorder({}, 2);
+  view.topics.erase(std::string(offsets_topic));
+  recorder.follow(view, {});
+  EXPECT_FALSE(recorder.is_of_rebuilt_cluster(view, {}));
+  view.topics.at(orders.topic).id = {2, 2};
+  EXPECT_TRUE(recorder.is_of_rebuilt_cluster(view, {}));
+}
+
+TEST_F(SourceLoss, of_the_only_topic_is_no_rebuilt_cluster_if_the_groups_remain) {
+  view.topics.at(orders.topic).id = {2, 2};
+  EXPECT_FALSE(recorder.is_of_rebuilt_cluster(view, {}));
+}
+
+TEST_F(SourceLoss, is_told_from_a_denial_by_one_probe_a_minute) {
+  HiddenTopics hidden;
+  const Selection selection{.included = {orders.topic}};
+  const auto probes = [&](Duration time) {
+    return hidden.begin_probe(recorder.state(), view, selection, Instant(time));
+  };
+  EXPECT_THAT(probes(0s), testing::IsEmpty());
+  view.topics.erase(orders.topic);
+  EXPECT_THAT(probes(1s), testing::ElementsAre(orders.topic));
+  hidden.note_denied({orders.topic});
+  EXPECT_THAT(probes(2s), testing::IsEmpty());
+  EXPECT_THAT(hidden.needed(), testing::ElementsAre(orders.topic));
+  EXPECT_THAT(probes(60s), testing::ElementsAre(orders.topic));
+  EXPECT_THAT(hidden.all(), testing::IsEmpty());
+}
+
+}  // namespace cairn::backup
