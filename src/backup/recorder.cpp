@@ -183,6 +183,14 @@ void Recorder::note_divergence(const TopicPartition& partition, const Copy& copy
            state_.losses);
 }
 
+/// A copy that was replaced on request was never compared with the log, which may be shorter.
+void Recorder::check_predecessor(const TopicPartition& partition, Offset target, WallTime now) {
+  const auto stored = last_.state.copies.find(partition);
+  if (stored == last_.state.copies.end() || stored->second.end <= target) return;
+  if (stored->second.id != copy(partition)->id && !state_.losses.contains(stored->second.id))
+    note_divergence(partition, stored->second, now);
+}
+
 void Recorder::begin_copy(const TopicPartition& partition, Offset start, WallTime now) {
   Copy fresh{.start = start, .end = start, .begun = to_timestamp(now), .bytes = 0};
   if (partition.topic == transactions_topic) {
@@ -191,6 +199,7 @@ void Recorder::begin_copy(const TopicPartition& partition, Offset start, WallTim
   }
   if (partition.topic == offsets_topic) forget_offsets(partition.partition, state_.offsets);
   fresh.id = next_copy_++;
+  if (partition.topic != offsets_topic) first_copies_.insert(fresh.id);
   state_.copies[partition] = std::move(fresh);
   state_.renewals.erase(partition);
   attempts_.erase(partition);
@@ -217,14 +226,16 @@ Result<CopyStep> Recorder::take(const TopicPartition& partition, const Fetched& 
     if (!first || first->base_offset() >= copy->end) return CopyStep::waiting;
     if (!is_last_of(*first, *copy)) return diverged();
   }
+  if (first_copies_.contains(copy->id)) check_predecessor(partition, target, now);
   TRY(const TakenBatches taken, take_below(fetched, *copy, target));
   if (taken.has_gap && copy->start < copy->end) {
     // Compaction has passed the copy. Between two points, delete.retention.ms may have had any
     // value.
-    if (copy->has_caught_up) return outdated();
+    if (copy->has_caught_up && !first_copies_.contains(copy->id)) return outdated();
     const std::int64_t needed = needed_retention(partition.topic, *copy, assumed_retention_ms, now);
     if (needed != 0 && !state_.topics.contains(partition.topic)) return outdated();
     copy->needed_retention = std::max(copy->needed_retention, needed);
+    state_.renewals.erase(partition);  // only a later pass can confirm this one
   }
   const bool advances = taken.to > copy->end;
   TRY(extend(partition, *copy, taken, now));
@@ -354,6 +365,7 @@ Bytes Recorder::encode_next(PointHeader header) const {
 void Recorder::note_stored(BytesView point) {
   const Result<StoredPoint> stored = decode_point(point);
   ASSERT(stored && last_.advance(*stored), "a writer can read its own point");
+  if (last_.header.kind != PointKind::partial) first_copies_.clear();
 }
 
 }  // namespace cairn::backup

@@ -109,6 +109,7 @@ class Recorder {
   void begin_copy(const TopicPartition& partition, Offset start, WallTime now);
   LastSeen last_stored() const;
   void note_divergence(const TopicPartition& partition, const Copy& copy, WallTime now);
+  void check_predecessor(const TopicPartition& partition, Offset target, WallTime now);
   std::int64_t needed_retention(const std::string& topic, const Copy& copy, std::int64_t assumed_ms,
                                 WallTime now) const;
   Result<> extend(const TopicPartition& partition, Copy& copy, const TakenBatches& taken,
@@ -127,6 +128,8 @@ class Recorder {
   PackBuilder open_pack_;
   std::set<TopicPartition> outdated_;
   std::set<TopicPartition> diverged_;  // of those, the ones whose log lacks the copy's end
+  /// Copies of topics that began after the last whole point, in this session.
+  std::set<CopyId> first_copies_;
   std::map<TopicPartition, Attempts> attempts_;
   /// Of __transaction_state, which each session reads from its start.
   std::map<TopicPartition, std::pair<Copy, CommitWatch>> watches_;

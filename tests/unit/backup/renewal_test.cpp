@@ -146,7 +146,10 @@ TEST_F(Renewal, is_not_needed_for_a_first_copy_that_waited_or_met_later_compacti
   take(orders, {batch_of(0, "a")}, 3);
   EXPECT_EQ(take(orders, {batch_of(2, "c")}, 3, 6), CopyStep::done);
   EXPECT_EQ(take(orders, {batch_of(5, "f")}, 6), CopyStep::done);
+  EXPECT_EQ(take(orders, {batch_of(7, "h")}, 8), CopyStep::done);
   EXPECT_THAT(recorder.doubtful_copies(), IsEmpty());
+  store_point();
+  EXPECT_EQ(take(orders, {batch_of(9, "j")}, 10), CopyStep::outdated);
 }
 
 TEST_F(Renewal, is_discarded_with_its_copy_CPY3) {

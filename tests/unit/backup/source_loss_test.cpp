@@ -52,6 +52,13 @@ TEST_F(SourceLoss, is_recorded_for_a_log_that_was_rolled_back_and_has_grown) {
   EXPECT_EQ(losses_after({.records = other, .repeats_last_batch = true}).size(), 1U);
 }
 
+TEST_F(SourceLoss, is_recorded_if_a_requested_copy_finds_a_shorter_log) {
+  recorder.copy_anew(orders);
+  recorder.note_starts({{orders, Offset(0)}}, now);
+  take(orders, {}, 0);
+  EXPECT_EQ(store_point_and_reload().size(), 1U);
+}
+
 TEST_F(SourceLoss, is_not_recorded_for_compaction_retention_or_a_requested_copy) {
   const Bytes later = batch_of(5, "c");
   EXPECT_THAT(losses_after({.records = later}), testing::IsEmpty());
