@@ -45,9 +45,9 @@ class Renewal : public Backup {
   }
 
   void copy_slowly() {
-    take(orders, {batch_of(0, "a")}, 4);
+    take(orders, {batch_of(0, "ab")}, 4);
     now += 100s;
-    EXPECT_EQ(take(orders, {batch_of(2, "cd")}, 4), CopyStep::done);
+    EXPECT_EQ(take(orders, {batch_of(3, "d")}, 4), CopyStep::done);
   }
 
   static constexpr std::int64_t many = 20'000;
@@ -105,7 +105,7 @@ TEST_F(Renewal, replaces_no_copy_if_it_may_lack_a_tombstone_CPY2) {
   take(orders, {batch_of(0, "a"), batch_of(1, "b"), batch_of(2, "c"), batch_of(3, "d")}, 4);
   const CopyId sound = recorder.copy(orders)->id;
   renew_by_age();
-  ASSERT_EQ(renew_slowly(batch_of(0, "a"), batch_of(2, "cd")), CopyStep::advanced);
+  ASSERT_EQ(renew_slowly(batch_of(0, "ab"), batch_of(3, "d")), CopyStep::advanced);
   EXPECT_EQ(renew_slowly(batch_of(0, "a"), batch_of(3, "d")), CopyStep::done);
   EXPECT_EQ(recorder.copy(orders)->id, sound);
   EXPECT_THAT(recorder.doubtful_copies(), IsEmpty());
@@ -127,7 +127,7 @@ TEST_F(Renewal, confirms_a_slow_first_copy_with_old_gaps) {
   EXPECT_THAT(recorder.doubtful_copies(),
               ElementsAre(HasSubstr("delete.retention.ms to at least 240000")));
   ASSERT_TRUE(renews_at_size({}));
-  EXPECT_EQ(renew_slowly(batch_of(0, "a"), batch_of(2, "cd")), CopyStep::done);
+  EXPECT_EQ(renew_slowly(batch_of(0, "ab"), batch_of(3, "d")), CopyStep::done);
   EXPECT_THAT(recorder.doubtful_copies(), IsEmpty());
 }
 
