@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <cairn/backup/heartbeat.hpp>
@@ -9,12 +11,37 @@ namespace cairn::backup {
 namespace {
 
 constexpr std::string_view heartbeat_prefix = "cairn-backup-", heartbeat_version = "1 ";
+constexpr std::string_view problem_names[] = {"lost-objects", "unverified", "no-topics",
+                                              "lost-records", "omission",   "overwrites"};
+static_assert(std::size(problem_names) == static_cast<std::size_t>(Problem::overwrites) + 1);
+
+/// A problem that only a later release knows counts as an omission.
+void parse_problem(std::string_view line, Heartbeat& beat) {
+  const std::string_view name = line.substr(0, line.find(' '));
+  const auto* const known = std::ranges::find(problem_names, name);
+  if (known == std::end(problem_names)) {
+    beat.problems.try_emplace(Problem::omission, line);
+    return;
+  }
+  beat.problems[static_cast<Problem>(known - std::begin(problem_names))] =
+      line.substr(std::min(line.size(), name.size() + 1));
+}
+
+std::string in_one_line(std::string text) {
+  std::ranges::replace(text, '\n', ' ');
+  return text;
+}
 
 }  // namespace
 
 std::string Heartbeat::text() const {
-  return fmt::format("{}{} {} {} {:.1000}", heartbeat_version, point_time, exact_time, interval_ms,
-                     url);
+  std::string lines = fmt::format("{}{} {} {} {:.1000}", heartbeat_version, point_time, exact_time,
+                                  interval_ms, in_one_line(url));
+  for (const auto& [problem, detail] : problems) {
+    lines += fmt::format("\n{} {:.400}", problem_names[static_cast<std::size_t>(problem)],
+                         in_one_line(detail));
+  }
+  return lines;
 }
 
 std::optional<Heartbeat> Heartbeat::parse(std::string_view text) {
@@ -27,8 +54,16 @@ std::optional<Heartbeat> Heartbeat::parse(std::string_view text) {
     if (*field < 0 || *field > year_2200 || !text.starts_with(' ')) return std::nullopt;
     text.remove_prefix(1);
   }
-  beat.url = text;
+  beat.url = text.substr(0, text.find('\n'));
+  for (const std::string_view line : text::split(text.substr(beat.url.size()), '\n')) {
+    if (!line.empty()) parse_problem(line, beat);
+  }
   return beat;
+}
+
+bool Heartbeat::supersedes(const Heartbeat& other) const {
+  return std::pair(point_time, problems.size()) >
+         std::pair(other.point_time, other.problems.size());
 }
 
 std::string heartbeat_group(std::string_view url) {

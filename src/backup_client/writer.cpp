@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <cairn/backup/heartbeat.hpp>
+#include <cairn/backup/claims.hpp>
 #include <cairn/backup/restore_plan.hpp>
+#include <cairn/backup/retries.hpp>
 #include <cairn/backup_client/upkeep.hpp>
 #include <cairn/backup_client/writer.hpp>
+#include <cairn/base/assert.hpp>
 #include <cairn/base/display.hpp>
 
 #include "cutter.hpp"
+#include "heartbeat_sender.hpp"
+#include "store_check.hpp"
 
 namespace cairn::backup_client {
 
@@ -16,8 +20,11 @@ namespace {
 
 /// An idle cluster gets a point this often.
 constexpr std::int64_t longest_idle_ms = 3'600'000;
-/// Conflicts that are further apart are not those with another continuous writer.
-constexpr std::size_t rounds_between_conflicts = 3;
+
+backup::Ending ending_of(const Error& error) {
+  if (runtime::is_already_there(error)) return backup::Ending::conflict;
+  return is_damage(error) ? backup::Ending::damage : backup::Ending::failure;
+}
 
 class Writer {
  public:
@@ -25,21 +32,21 @@ class Writer {
       : repository_(repository), clients_(clients), options_(std::move(options)), stop_(stop) {}
 
   Task<Result<>> run() {
+    using Action = backup::Retries::Action;
     for (client::Backoff backoff(1s, 30s);;) {
-      const std::size_t rounds_before = rounds_;
       const Result<> ended = co_await run_session();
       if (ended || (stop_.is_set() && !options_.runs_once)) co_return Result<>();
-      if (rounds_ > rounds_before) backoff.reset();
-      const bool has_rival = runtime::is_already_there(ended.error());
-      has_started_ |= has_rival || rounds_ > 0;
-      if (!has_rival || rounds_ > rounds_before + rounds_between_conflicts) conflicts_ = 0;
-      // A single point of another writer is usually from a run with --once.
-      if (has_rival && ++conflicts_ <= (options_.runs_once ? 3 : 1)) continue;
+      const backup::Ending ending = ending_of(ended.error());
+      const bool has_rival = ending == backup::Ending::conflict;
+      if (!has_rival) co_await withdraw_claim(ended.error());
+      if (retries_.has_progressed()) backoff.reset();
+      const Action action = retries_.after(ending);
+      if (action == Action::restart) continue;
       const Error error = has_rival ? rival_error() : ended.error();
-      if (options_.runs_once || !has_started_) co_return std::unexpected(error);
-      if (std::exchange(failure_, error.message()) != error.message() && options_.on_problem)
-        options_.on_problem("no restore point is written: " + failure_);
-      if (has_rival) co_await stand_by();
+      if (action == Action::give_up) co_return std::unexpected(error);
+      if (std::exchange(failure_, error.message()) != error.message())
+        say("no restore point is written: " + failure_);
+      if (action == Action::stand_by) co_await stand_by();
       const bool goes_on = co_await pause(backoff.next(repository_.shard().random()));
       if (!goes_on) co_return Result<>();
     }
@@ -47,6 +54,9 @@ class Writer {
 
  private:
   runtime::Clock& clock() { return repository_.shard().clock(); }
+  void say(const std::string& problem) const {
+    if (options_.on_problem) options_.on_problem(problem);
+  }
 
   Task<bool> pause(Duration time) {
     co_await stop_.wait_until(clock(), clock().now() + time);
@@ -71,31 +81,73 @@ class Writer {
     }
   }
 
+  /// After a failure, the last heartbeat remains valid only if the store still has its point.
+  Task<> withdraw_claim(Error error) {
+    if (held_.number == 0 || stop_.is_set()) co_return;
+    Result<backup::PointSizes> held = std::unexpected(error);
+    if (!is_damage(error)) held = co_await list_chain(repository_, held_);
+    if (held || runtime::is_already_there(held.error())) co_return;
+    const backup::Problem problem =
+        is_damage(held.error()) ? backup::Problem::lost_objects : backup::Problem::unverified;
+    co_await heartbeats_.send(claims_.withdraw(problem, held.error().message()));
+  }
+
   /// Begins from the store's newest point, and ends at the first failure.
   Task<Result<>> run_session() {
     client::Cluster& cluster = clients_.cluster();
     CO_TRY(co_await cluster.refresh(cluster.api_deadline()));
     const std::string cluster_id = cluster.metadata().cluster_id();
-    CO_TRY(co_await repository_.begin_history(cluster_id));
+    CO_TRY(co_await begin_history(cluster_id));
     co_await note_new_backup();
-    CO_TRY(const std::set<TopicPartition> incomplete, co_await find_incomplete());
+    CO_TRY(const std::optional<Verification> found, co_await verify_if_due());
     CO_TRY(backup::Point last, co_await repository_.load_newest_intact());
     const std::uint64_t newest =
         repository_.points().empty() ? 0 : repository_.points().rbegin()->first;
+    const std::string loss = backup::loss_at_start(held_.number, last.header.number, newest);
+    if (!loss.empty()) held_ = {};
     if (last.header.number != newest) {
       CO_TRY(co_await skip_damaged(last, newest));
     }
+    CO_TRY(const std::set<backup::CopyId> replaced, co_await plan_repair(last, found, loss));
     CO_TRY(check_selection(last.state));
+    if (!co_await pause(retries_.begin_session(clock().now())) && !options_.runs_once)
+      co_return Result<>();
     backup::Recorder recorder(std::move(last), repository_.shard().random()());
     for (const auto& [partition, copy] : recorder.state().copies) {
-      if (options_.copies_all_anew || incomplete.contains(partition)) recorder.copy_anew(partition);
+      if (replaced.contains(copy.id)) recorder.copy_anew(partition);
     }
+    if (drops_renewals_) recorder.state().renewals.clear();
     Source source(cluster);
     Copier copier(repository_, source, recorder, options_);
     Cutter cutter(clients_, source, recorder, copier, options_, cluster_id);
-    const Result<> ended = co_await write_points(recorder, copier, cutter);
+    StoreCheck check(repository_, options_, recorder.last_point(), replaced);
+    Result<> ended;
+    if (!found && loss.empty()) ended = co_await check_before_first_point(recorder, check);
+    if (ended) ended = co_await write_points(recorder, copier, cutter, check);
+    co_await check.stop();
     co_await copier.stop();
     co_return ended;
+  }
+
+  /// A store that ignores If-None-Match keeps a version of each write, so a retry does not write.
+  Task<Result<>> begin_history(std::string cluster_id) {
+    const bool is_known = cluster_id_ == cluster_id;
+    if (is_known) {
+      const Result<> begun = co_await repository_.check_history();
+      if (begun) co_return co_await repository_.list_points();
+    } else {
+      held_ = {};
+      claims_ = new_claims();
+    }
+    CO_TRY(co_await repository_.begin_history(cluster_id));
+    if (is_known) co_return Result<>();
+    CO_TRY(const bool is_safe, co_await repository_.rejects_overwrites(cluster_id));
+    cluster_id_ = cluster_id;
+    if (is_safe) co_return Result<>();
+    claims_.note_overwrites();
+    say("the store ignores If-None-Match, so two writers could overwrite each other's points; "
+        "upgrade the store, or never run two writers at once, also with --once");
+    co_return Result<>();
   }
 
   /// `prune` may be deleting the records of any chain but the newest, so a writer builds on the
@@ -127,35 +179,106 @@ class Writer {
                      repository_.url(), repository_.history_name())});
   }
 
-  /// A single run reports by its exit code, so it checks the packs that its point builds on. That
-  /// would delay the restart of a continuous writer, whose packs are many.
-  Task<Result<std::set<TopicPartition>>> find_incomplete() {
-    if (!options_.runs_once || repository_.points().empty()) co_return std::set<TopicPartition>();
+  /// A single run reports by its exit code, so it always checks the packs that its point builds on.
+  /// That would delay the restart of a continuous writer, which therefore needs a suspicion.
+  Task<Result<std::optional<Verification>>> verify_if_due() {
+    if (!retries_.needs_verification() || repository_.points().empty()) co_return std::nullopt;
     CO_TRY(Verification found, co_await verify(repository_, VerifyDepth::newest_points));
     CO_TRY(co_await repository_.list_points());  // a continuous writer has added some meanwhile
-    if (!found.incomplete.empty()) {
+    co_return found;
+  }
+
+  /// Returns the copies to replace. A loss is reported first, because the new copy may take hours.
+  Task<Result<std::set<backup::CopyId>>> plan_repair(const backup::Point& last,
+                                                     const std::optional<Verification>& found,
+                                                     std::string loss) {
+    std::set<backup::CopyId> replaced;
+    for (const auto& [partition, copy] : last.state.copies) {
+      if (options_.copies_all_anew || (found && found->incomplete.contains(partition)))
+        replaced.insert(copy.id);
+    }
+    drops_renewals_ = options_.copies_all_anew;
+    if (found && !found->incomplete.empty()) {
       report(
           {fmt::format("objects are missing or corrupt, so the backup copies {} anew; `cairn "
                        "backup verify` names them",
-                       counted(std::ssize(found.incomplete), "partition"))});
+                       counted(std::ssize(found->incomplete), "partition"))});
+      loss = found->problems.empty() ? "a pack is missing" : found->problems.back();
     }
-    co_return std::move(found.incomplete);
+    if (found) {
+      const Result<> complete = co_await check_renewals(repository_, last);
+      if (!complete && !is_damage(complete.error())) co_return std::unexpected(complete.error());
+      drops_renewals_ |= !complete;
+      if (!complete && loss.empty()) loss = complete.error().message();
+    }
+    heartbeats_.follow(last);
+    // An earlier exact point may need the lost objects too.
+    if (found && found->last_good_exact.point < last.header.last_exact.point)
+      claims_.distrust(last);
+    if (loss.empty()) co_return replaced;
+    claims_.note_loss(last, loss, to_timestamp(clock().wall()));
+    co_await heartbeats_.send(claims_.withdraw(backup::Problem::lost_objects, loss));
+    if (const Duration delay = retries_.note_loss(clock().now()); delay > Duration::zero()) {
+      say(
+          fmt::format("the store has lost objects again ({}), so the next copy begins in {}; check "
+                      "its lifecycle rules, its mount, and who may delete there",
+                      loss, human_duration(delay)));
+    }
+    co_return replaced;
   }
 
-  Task<Result<>> write_points(backup::Recorder& recorder, Copier& copier, Cutter& cutter) {
+  /// A point that builds on a visible loss would be labelled exact.
+  Task<Result<>> check_before_first_point(const backup::Recorder& recorder, StoreCheck& check) {
+    if (recorder.last_point().header.number == 0 || !retries_.checks_packs(clock().now()))
+      co_return Result<>();
+    const Result<> checked = co_await check.check_packs(recorder.last_point());
+    co_return checked || is_damage(checked.error()) ? checked : Result<>();
+  }
+
+  /// Reports the point if the store has it. Fails if objects seem to be lost. A store that cannot
+  /// be read may still accept points, so that is only reported.
+  Task<Result<>> confirm(const backup::PointHeader& cut, const backup::Point& last,
+                         StoreCheck& check, std::set<std::string>& problems) {
+    ASSERT(last.header.number != 0, "a round has a stored point");
+    held_ = backup::chain_of(last);
+    heartbeats_.follow(last);
+    const StoreCheck::Depth depth =
+        retries_.checks_packs(clock().now()) ? StoreCheck::Depth::packs : StoreCheck::Depth::points;
+    const Result<bool> has_exact = co_await check.check(last, depth);
+    if (has_exact) {
+      if (!*has_exact) claims_.distrust(last);
+      co_await heartbeats_.send(claims_.confirm(cut, last));
+      co_return Result<>();
+    }
+    if (ending_of(has_exact.error()) != backup::Ending::failure || options_.runs_once)
+      co_return std::unexpected(has_exact.error());
+    const std::string why = has_exact.error().message();
+    problems.insert("the newest point is not confirmed: " + why);
+    co_await heartbeats_.send(claims_.withdraw(backup::Problem::unverified, why, cut.time));
+    co_return Result<>();
+  }
+
+  Task<Result<>> write_points(backup::Recorder& recorder, Copier& copier, Cutter& cutter,
+                              StoreCheck& check) {
+    std::set<std::string> of_store;
     for (bool is_first = true;; is_first = false) {
       const Instant next = clock().now() + options_.interval;
       CO_TRY(const backup::PointHeader header, co_await cutter.cut_and_copy());
       const backup::Point& last = recorder.last_point();
-      report(problems_of(header, last, recorder.state()));
+      std::set<std::string> problems = problems_of(header, last, recorder.state());
+      problems.insert(of_store.begin(), of_store.end());
+      report(problems);
       if (is_first || recorder.has_changed(header) ||
           std::abs(header.time - last.header.time) >= longest_idle_ms) {
         CO_TRY(co_await copier.store_point(header));
       }
-      ++rounds_;
-      failure_.clear();
+      retries_.note_round();
       options_.copies_all_anew = false;
-      co_await send_heartbeat(header, last);
+      of_store.clear();
+      CO_TRY(co_await confirm(header, last, check, of_store));
+      problems.insert(of_store.begin(), of_store.end());
+      report(std::move(problems));
+      failure_.clear();
       if (options_.runs_once) co_return Result<>();
       while (clock().now() < next) {
         CO_TRY(co_await copier.follow_active(cutter.view(), next));
@@ -172,6 +295,8 @@ class Writer {
       problems.insert("this machine's clock is behind the previous point, so --at is imprecise");
     for (const std::string& flaw : header.flaws) problems.insert("the point is not exact: " + flaw);
     for (const std::string& what : header.omissions) problems.insert("the backup lacks " + what);
+    if (!header.selection.empty() && now.topics.empty())
+      problems.insert("the backup has no topic, because --topic and --exclude match none");
     for (const auto& [copy, loss] : now.losses) {
       if (!last.state.losses.contains(copy)) problems.insert(backup::describe(loss));
     }
@@ -192,59 +317,29 @@ class Writer {
 
   void report(std::set<std::string> problems) {
     for (const std::string& problem : problems) {
-      if (!reported_.contains(problem) && options_.on_problem) options_.on_problem(problem);
+      if (!reported_.contains(problem)) say(problem);
     }
     reported_ = std::move(problems);
   }
 
-  /// A failure must not delay the points, so the next attempt is a minute later.
-  Task<> send_heartbeat(const backup::PointHeader& header, const backup::Point& last) {
-    if (clock().now() < next_heartbeat_) co_return;
-    const bool is_exact = header.kind == backup::PointKind::exact;
+  backup::Claims new_claims() const {
     const auto interval = std::chrono::ceil<std::chrono::milliseconds>(options_.interval);
-    const backup::Heartbeat beat{.point_time = header.time,
-                                 .exact_time = is_exact ? header.time : exact_time_of(last),
-                                 .interval_ms = options_.runs_once ? 0 : interval.count(),
-                                 .url = repository_.url()};
-    exact_time_ = beat.exact_time;
-    const auto& copies = last.state.copies;
-    TopicPartition partition{std::string(backup::offsets_topic), PartitionIndex(0)};
-    if (!copies.empty() && !copies.contains(partition) && !header.flaws.empty())
-      partition = copies.begin()->first;  // the user may lack access to that topic
-    client::CommittedOffsets offsets;
-    offsets[partition] = {copies.contains(partition) ? copies.at(partition).end : Offset(0),
-                          no_epoch, beat.text()};
-    // A single run must not hide that a continuous writer has stopped.
-    const std::string group =
-        backup::heartbeat_group(repository_.url() + (options_.runs_once ? " once" : ""));
-    const auto sent = co_await clients_.admin.alter_group_offsets(group, std::move(offsets));
-    const ErrorCode code = sent && !sent->empty() ? sent->begin()->second : code_of(sent);
-    const bool failed_before = std::exchange(heartbeat_fails_, code != ErrorCode::none);
-    if (code == ErrorCode::none || code == ErrorCode::unknown_topic_or_partition) co_return;
-    next_heartbeat_ = clock().now() + (failed_before ? 60s : 0s);
-    if (failed_before || stop_.is_set() || !options_.on_problem) co_return;
-    options_.on_problem(
-        fmt::format("the cluster does not show this backup's age: the commit of the group {} "
-                    "failed with {}",
-                    group, to_string(code)));
-  }
-
-  std::int64_t exact_time_of(const backup::Point& last) const {
-    return std::max(exact_time_, last.header.last_exact.time);
+    return {repository_.url(), options_.runs_once ? 0 : interval.count()};
   }
 
   Repository& repository_;
   Clients& clients_;
   WriterOptions options_;
   runtime::Latch& stop_;
-  std::size_t rounds_ = 0;
-  int conflicts_ = 0;  // in a row, with another writer's points
-  bool has_started_ = false;
+  backup::Retries retries_{options_.runs_once ? backup::Schedule::once
+                                              : backup::Schedule::continuous};
+  backup::Claims claims_ = new_claims();
+  HeartbeatSender heartbeats_{clients_, clock(), options_, stop_};
+  std::optional<std::string> cluster_id_;  // whose history is begun
+  backup::Chain held_;                     // of the last point that this writer has stored
+  bool drops_renewals_ = false;
   std::set<std::string> reported_;
   std::string failure_;  // that was reported last
-  std::int64_t exact_time_ = 0;
-  Instant next_heartbeat_{};
-  bool heartbeat_fails_ = false;
 };
 
 }  // namespace

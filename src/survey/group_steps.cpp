@@ -57,7 +57,7 @@ Task<Result<>> add_members(Inquiry& inquiry, BrokerId coordinator, Groups& group
 bool take_heartbeat(std::string_view metadata, GroupFacts& group) {
   if (!backup::is_heartbeat_group(group.id())) return false;
   const std::optional<backup::Heartbeat> beat = backup::Heartbeat::parse(metadata);
-  if (beat && (!group.backup || beat->point_time > group.backup->point_time)) group.backup = beat;
+  if (beat && (!group.backup || beat->supersedes(*group.backup))) group.backup = beat;
   return beat.has_value();
 }
 
@@ -77,8 +77,9 @@ Task<Result<>> add_commits(Inquiry& inquiry, BrokerId coordinator, std::span<con
     if (group == groups.end() || !check_group(inquiry, group->first, fetched.error_code)) continue;
     for (const auto& topic : fetched.topics) {
       for (const auto& one : topic.partitions) {
-        if (one.error_code != ErrorCode::none || one.committed_offset < 0) continue;
+        if (one.error_code != ErrorCode::none) continue;
         if (take_heartbeat(one.metadata.value_or(""), group->second)) continue;
+        if (one.committed_offset < 0) continue;
         group->second.offsets.push_back(
             {{topic.name, PartitionIndex(one.partition_index)}, Offset(one.committed_offset)});
       }

@@ -44,6 +44,10 @@ class Repository {
   runtime::Task<Result<>> open_history(std::string cluster_id);
   /// The same for a writer, whose history may be new.
   runtime::Task<Result<>> begin_history(std::string cluster_id);
+  /// Fails if the object without which no command finds this history is missing.
+  runtime::Task<Result<>> check_history();
+  /// Whether the store rejects a second write of that object. REQUIRES: begin_history() succeeded.
+  runtime::Task<Result<bool>> rejects_overwrites(std::string cluster_id);
   runtime::Task<Result<>> list_points();
   /// Lists the points again. True if some remain, and they differ from `before` up to its newest.
   /// An object that seemed to be missing may then have been deleted by a concurrent `prune`.
@@ -65,10 +69,19 @@ class Repository {
   /// Fails if the point that was listed or created has disappeared. Cause::exists: another writer
   /// has stored a later one, so `prune` may have freed the next number.
   runtime::Task<Result<>> check_is_newest(std::uint64_t number);
+  /// The sizes of the points from `first` on. It does not change points().
+  runtime::Task<Result<std::map<std::uint64_t, std::uint64_t>>> list_points_from(
+      std::uint64_t first);
+  /// Fails unless the point has that size and can be decoded. It need not be in points().
+  runtime::Task<Result<>> check_point(std::uint64_t number, std::uint64_t bytes);
+  /// The same, but it reads only one byte.
+  runtime::Task<Result<>> probe_point(std::uint64_t number, std::uint64_t bytes);
   runtime::Task<Result<>> remove_point(std::uint64_t number);
 
   /// Sorted by name. A concurrent `prune` may have replaced or deleted a listed pack.
   runtime::Task<Result<std::vector<backup::ListedPack>>> list_packs();
+  /// Those from that number on, in a single listing, which may miss a pack that `prune` replaces.
+  runtime::Task<Result<std::vector<backup::ListedPack>>> list_packs_from(std::uint64_t first);
   runtime::Task<Result<std::vector<backup::Extent>>> read_contents(backup::ListedPack pack);
   /// In the order of the packs. Fails only if the store does.
   runtime::Task<Result<>> visit_contents(std::span<const backup::ListedPack> packs, Visitor visit);

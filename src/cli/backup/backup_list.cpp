@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn backup list: what a backup has, and since when.
+#include <cairn/backup/claims.hpp>
+#include <cairn/backup/pack_watch.hpp>
 #include <cairn/backup/restore_plan.hpp>
 
 #include "backup_commands.hpp"
@@ -18,8 +20,24 @@ struct ListedHistory {
   std::int64_t points = 0;
   std::uint64_t bytes = 0;
   bool is_newest_damaged = false, lacks_points = false;
+  std::vector<std::string> missing = {};          // what the listings alone show
   std::vector<backup::PointHeader> headers = {};  // only with --points
 };
+
+/// Reading the packs would take as long as `verify`, so only the listings are compared.
+std::vector<std::string> missing_objects(const backup::Point& newest,
+                                         const backup_client::Repository::Points& points,
+                                         const std::vector<backup::ListedPack>& packs) {
+  std::vector<std::string> missing;
+  const std::uint64_t exact = newest.header.last_exact.point;
+  if (exact != 0 && !points.contains(exact))
+    missing.push_back(fmt::format("the object points/{:012} is missing", exact));
+  backup::PackWatch watch(newest.header.next_pack, {});
+  watch.follow(newest);
+  if (const Result<> listed = watch.take_listing(watch.scope_of_all(), packs); !listed)
+    missing.emplace_back(listed.error().message());
+  return missing;
+}
 
 runtime::Task<Result<ListedHistory>> read_history(backup_client::Repository& repository,
                                                   bool with_points) {
@@ -34,6 +52,8 @@ runtime::Task<Result<ListedHistory>> read_history(backup_client::Repository& rep
                 [&](const auto& row) { return !points.contains(row.second.point); });
   CO_TRY(const auto packs, co_await repository.list_packs());
   for (const backup::ListedPack& pack : packs) history.bytes += pack.bytes;
+  history.missing = missing_objects(history.newest, points, packs);
+  history.lacks_points = !history.missing.empty();  // `prune` may have overtaken the newest point
   std::vector<std::uint64_t> numbers;
   for (const auto& [number, object] : points) {
     history.bytes += object.size;
@@ -71,6 +91,10 @@ std::vector<std::string> remarks_on(const ListedHistory& history) {
   std::vector<std::string> remarks;
   if (history.is_newest_damaged)
     remarks.emplace_back("the newest point is damaged; run `cairn backup verify`");
+  for (const std::string& what : history.missing)
+    remarks.push_back(what + ", so the newest points may not restore; run `cairn backup verify`");
+  if (backup::selects_nothing(history.newest))
+    remarks.emplace_back("the newest point has no topic, because --topic and --exclude match none");
   if (header.kind == backup::PointKind::partial && header.number != 0)
     remarks.emplace_back("a copy was under way at the newest point");
   if (!header.selection.empty()) remarks.push_back("the backup has only " + header.selection);
@@ -100,6 +124,7 @@ void print_history(const std::string& cluster, const ListedHistory& history, Wal
       point_words(header.last_exact, now));
   if (header.last_whole != header.last_exact)
     say("newest        {}, inexact\n", point_words(header.last_whole, now));
+  say("records       not checked; `cairn backup verify` checks that the points have them all\n");
   Table topics({"TOPIC", "ID", ">PARTITIONS", ">OFFSETS", "LAST POINT"});
   for (const auto& [name, topic] : state.topics) {
     topics.add({name, topic.id.text(), fmt::to_string(topic.partitions),
@@ -124,7 +149,7 @@ void write_history(Json& json, const std::string& cluster, const ListedHistory& 
   write_point(json, "oldest", history.oldest);
   write_point(json, "newest", history.newest.header.last_whole);
   write_point(json, "newest_exact", history.newest.header.last_exact);
-  json.key("topics").begin_array();
+  json.field("records_checked", false).key("topics").begin_array();
   for (const auto& [name, topic] : state.topics) {
     json.begin_object().field("name", name).field("id", topic.id.text());
     json.field("partitions", topic.partitions)

@@ -2,6 +2,7 @@
 // cairn backup run: copies the cluster, and writes restore points.
 #include <algorithm>
 
+#include <cairn/backup/claims.hpp>
 #include <cairn/backup_client/writer.hpp>
 #include <cairn/setup/private_tmp.hpp>
 
@@ -44,6 +45,7 @@ class BackupRunPrinter {
     const bool is_news =
         last_.number == 0 || last_.kind != header.kind || clock_.now() >= next_line_;
     last_ = header;
+    selects_nothing_ = backup::selects_nothing(point);
     has_loss_ = std::ranges::any_of(point.state.losses,
                                     [this](const auto& row) { return row.second.time >= began_; });
     if (!is_json_ && !is_news) return;
@@ -65,7 +67,10 @@ class BackupRunPrinter {
     Printer().line(json.end_object().text());
   }
 
-  bool is_complete() const { return last_.flaws.empty() && last_.omissions.empty() && !has_loss_; }
+  bool is_complete() const {
+    return last_.kind == backup::PointKind::exact && last_.omissions.empty() && !has_loss_ &&
+           !selects_nothing_;
+  }
   void end() { progress_.clear(); }
 
  private:
@@ -77,6 +82,7 @@ class BackupRunPrinter {
   Instant next_line_{};
   std::int64_t began_ = to_timestamp(clock_.wall());
   bool has_loss_ = false;  // that this run has found
+  bool selects_nothing_ = false;
 };
 
 Result<> check_backup_is_kept(Session& session, const BackupLocation& location) {

@@ -83,11 +83,14 @@ std::string all_clear(const Facts& facts, const Subject& subject) {
 
 std::string backup_line(const backup::Heartbeat& beat, WallTime now) {
   const auto age = std::max(now - from_timestamp(beat.exact_time), std::chrono::milliseconds(0));
-  return fmt::format("backup{}: {} has {}", beat.interval_ms > 0 ? "" : " with --once",
-                     printable(beat.url),
-                     beat.exact_time == 0
-                         ? "no exact restore point"
-                         : fmt::format("an exact restore point from {} ago", human_duration(age)));
+  std::string line = fmt::format("backup{}: {} has ", beat.interval_ms > 0 ? "" : " with --once",
+                                 printable(beat.url));
+  if (beat.exact_time == 0) return line + "no exact restore point";
+  line += fmt::format("an exact restore point from {} ago", human_duration(age));
+  const std::int64_t silent_ms = to_timestamp(now) - beat.point_time;
+  if (beat.interval_ms == 0 || silent_ms > 3 * beat.interval_ms + 10'000)
+    line += ", not checked since the writer's last report";
+  return beat.problems.empty() ? line : line + "; the writer reports problems";
 }
 
 void print(const std::vector<Finding>& findings, const Facts& facts,
