@@ -162,6 +162,7 @@ void PackWatch::advance_sweep(const ListedPack& pack, const Result<std::vector<E
 Result<> PackWatch::end_sweep() {
   ASSERT(next_packs(1).empty(), "the sweep has read all its packs");
   Sweep sweep = required(std::exchange(sweep_, std::nullopt));
+  std::erase_if(sweep.unreadable, [this](const auto& row) { return !packs_.contains(row.first); });
   for (const auto& [id, end] : sweep.scope.ends) {
     if (!is_needed(id, end)) continue;
     Watched watched = copies_.at(id);

@@ -40,17 +40,6 @@ Task<Result<PointSizes>> list_chain(Repository& repository, backup::Chain chain)
   co_return listed;
 }
 
-Task<Result<>> check_renewals(Repository& repository, const backup::Point& point) {
-  if (point.state.renewals.empty()) co_return Result<>();
-  std::set<backup::CopyId> others;
-  for (const auto& [partition, copy] : point.state.copies) others.insert(copy.id);
-  const WriterOptions options;
-  StoreCheck check(repository, options, point, std::move(others));
-  const Result<> swept = co_await check.sweep_all(point);
-  co_await check.stop();
-  co_return swept;
-}
-
 StoreCheck::StoreCheck(Repository& repository, const WriterOptions& options,
                        const backup::Point& last, std::set<backup::CopyId> replaced)
     : repository_(repository),
@@ -138,16 +127,6 @@ Task<Result<>> StoreCheck::check_packs(const backup::Point& last) {
   }
   CO_TRY(co_await read(watch_.take_new_packs(), Reading::new_packs));
   co_return co_await sweep(sweep_requests(options_.interval, !has_swept_));
-}
-
-Task<Result<>> StoreCheck::sweep_all(const backup::Point& last) {
-  watch_.follow(last);
-  CO_TRY(co_await list_again());
-  watch_.begin_sweep(watch_.scope_of_all());
-  while (watch_.is_sweeping()) {
-    CO_TRY(co_await sweep(requests_at_once));
-  }
-  co_return Result<>();
 }
 
 Task<Result<>> StoreCheck::tend_listing() {

@@ -13,8 +13,6 @@ namespace cairn::backup_client {
 
 /// Cause::exists: another writer has continued the backup, and the chain is incomplete.
 runtime::Task<Result<backup::PointSizes>> list_chain(Repository& repository, backup::Chain chain);
-/// Reads all tables of contents that the point's renewals may need.
-runtime::Task<Result<>> check_renewals(Repository& repository, const backup::Point& point);
 
 class StoreCheck {
  public:
@@ -28,8 +26,6 @@ class StoreCheck {
   /// Returns whether the store also has the newest exact point, which may be in an earlier chain.
   runtime::Task<Result<bool>> check(const backup::Point& last, Depth depth);
   runtime::Task<Result<>> check_packs(const backup::Point& last);
-  /// Checks all packs of the point at once.
-  runtime::Task<Result<>> sweep_all(const backup::Point& last);
 
  private:
   using Packs = Result<std::vector<backup::ListedPack>>;

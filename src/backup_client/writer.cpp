@@ -108,7 +108,7 @@ class Writer {
     if (last.header.number != newest) {
       CO_TRY(co_await skip_damaged(last, newest));
     }
-    CO_TRY(const std::set<backup::CopyId> replaced, co_await plan_repair(last, found, loss));
+    const std::set<backup::CopyId> replaced = co_await plan_repair(last, found, loss);
     CO_TRY(check_selection(last.state));
     if (!co_await pause(retries_.begin_session(clock().now())) && !options_.runs_once)
       co_return Result<>();
@@ -116,7 +116,6 @@ class Writer {
     for (const auto& [partition, copy] : recorder.state().copies) {
       if (replaced.contains(copy.id)) recorder.copy_anew(partition);
     }
-    if (drops_renewals_) recorder.state().renewals.clear();
     Source source(cluster);
     Copier copier(repository_, source, recorder, options_);
     Cutter cutter(clients_, source, recorder, copier, options_, cluster_id);
@@ -189,27 +188,23 @@ class Writer {
   }
 
   /// Returns the copies to replace. A loss is reported first, because the new copy may take hours.
-  Task<Result<std::set<backup::CopyId>>> plan_repair(const backup::Point& last,
-                                                     const std::optional<Verification>& found,
-                                                     std::string loss) {
+  Task<std::set<backup::CopyId>> plan_repair(const backup::Point& last,
+                                             const std::optional<Verification>& found,
+                                             std::string loss) {
     std::set<backup::CopyId> replaced;
     for (const auto& [partition, copy] : last.state.copies) {
       if (options_.copies_all_anew || (found && found->incomplete.contains(partition)))
         replaced.insert(copy.id);
+      const auto renewal = last.state.renewals.find(partition);
+      if (renewal != last.state.renewals.end() && replaced.contains(copy.id))
+        replaced.insert(renewal->second.id);
     }
-    drops_renewals_ = options_.copies_all_anew;
     if (found && !found->incomplete.empty()) {
       report(
           {fmt::format("objects are missing or corrupt, so the backup copies {} anew; `cairn "
                        "backup verify` names them",
                        counted(std::ssize(found->incomplete), "partition"))});
       loss = found->problems.empty() ? "a pack is missing" : found->problems.back();
-    }
-    if (found) {
-      const Result<> complete = co_await check_renewals(repository_, last);
-      if (!complete && !is_damage(complete.error())) co_return std::unexpected(complete.error());
-      drops_renewals_ |= !complete;
-      if (!complete && loss.empty()) loss = complete.error().message();
     }
     heartbeats_.follow(last);
     // An earlier exact point may need the lost objects too.
@@ -337,7 +332,6 @@ class Writer {
   HeartbeatSender heartbeats_{clients_, clock(), options_, stop_};
   std::optional<std::string> cluster_id_;  // whose history is begun
   backup::Chain held_;                     // of the last point that this writer has stored
-  bool drops_renewals_ = false;
   std::set<std::string> reported_;
   std::string failure_;  // that was reported last
 };
