@@ -28,7 +28,7 @@ Task<Result<std::map<std::uint64_t, std::uint64_t>>> Repository::list_points_fro
     std::uint64_t first) {
   const std::string folder = history() + "points/";
   const auto listed = co_await store_->list_after(folder, point_key(first - 1));
-  if (!listed) co_return about(folder, listed.error());
+  if (!listed) co_return std::unexpected(listed.error());
   std::map<std::uint64_t, std::uint64_t> sizes;
   for (const remote::ListedObject& object : *listed) {
     if (const auto number = point_number(object.key)) sizes[*number] = object.size;
@@ -57,7 +57,7 @@ Task<Result<>> Repository::probe_point(std::uint64_t number, std::uint64_t bytes
 Task<Result<std::vector<backup::ListedPack>>> Repository::list_packs_from(std::uint64_t first) {
   const std::string folder = history() + "packs/";
   const auto listed = co_await store_->list_after(folder, fmt::format("{}{:012}", folder, first));
-  if (!listed) co_return about(folder, listed.error());
+  if (!listed) co_return std::unexpected(listed.error());
   std::vector<backup::ListedPack> packs;
   for (const remote::ListedObject& object : *listed) {
     const std::string_view key = object.key;

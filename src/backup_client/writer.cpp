@@ -230,8 +230,8 @@ class Writer {
     co_return checked || is_damage(checked.error()) ? checked : Result<>();
   }
 
-  /// Reports the point if the store has it. Fails if objects seem to be lost. A store that cannot
-  /// be read may still accept points, so that is only reported.
+  /// Reports the point if the store has it. Fails if objects seem to be lost. An object that the
+  /// store does not return, such as an archived one, is reported, but stops no further points.
   Task<Result<>> confirm(const backup::PointHeader& cut, const backup::Point& last,
                          StoreCheck& check, std::set<std::string>& problems) {
     ASSERT(last.header.number != 0, "a round has a stored point");
@@ -247,6 +247,7 @@ class Writer {
     }
     if (ending_of(has_exact.error()) != backup::Ending::failure || options_.runs_once)
       co_return std::unexpected(has_exact.error());
+    CO_TRY(co_await list_chain(repository_, held_));  // only a new session creates a deleted folder
     const std::string why = has_exact.error().message();
     problems.insert("the newest point is not confirmed: " + why);
     co_await heartbeats_.send(claims_.withdraw(backup::Problem::unverified, why, cut.time));

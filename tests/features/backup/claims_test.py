@@ -122,6 +122,19 @@ def test_an_idle_writer_notices_a_missing_and_a_deleted_folder(cli, operator, ta
     assert values(target, "t") == lines(0, 10).split()
 
 
+def test_an_unreadable_pack_withdraws_the_claim_but_stops_no_point(cli, operator, store, folder):
+    backup = Backup(cli, store.url)
+    fill(cli, backup, 2)
+    store.failing_keys[store.keys("/packs/")[0]] = (403, "InvalidObjectState")
+    with backup.running(folder / "log") as (_, points):
+        operator.expect("", "backup_damaged", "cannot be read")
+        cli("produce", "t", stdin="later\n")
+        wait_until(lambda: points()[-1]["copied_bytes"] > 0, "a later point")
+        assert exact_time(operator) is None
+        store.failing_keys.clear()
+        await_confirmation(operator)
+
+
 def test_a_store_that_drops_packs_gets_no_confirmation_and_no_exit_code_0(cli, operator, store, folder):
     backup, store.drops = Backup(cli, store.url), "/packs/"
     cli("topic", "create", "t")
