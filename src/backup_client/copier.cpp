@@ -251,8 +251,7 @@ Task<Result<>> Copier::store_point(backup::PointHeader header) {
 
 /// Packs are uploaded while the next one fills.
 Task<Result<>> Copier::upload_pack(std::size_t most_uploads) {
-  // A folder has one lock for all writes.
-  CO_TRY(co_await await_uploads(repository_.is_folder() ? 0 : most_uploads - 1));
+  CO_TRY(co_await await_uploads(most_uploads - 1));
   Bytes spare;
   if (!spares_.empty()) {
     spare = std::move(spares_.back());

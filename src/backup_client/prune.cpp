@@ -29,8 +29,8 @@ Task<Result<>> check_complete(Repository& repository, backup::PointHeader newest
       found.last_good_exact.point >= newest.last_exact.point)
     co_return Result<>();
   co_return invalid(fmt::format(
-      "nothing is deleted, because the newest points cannot be restored ({}); restart `cairn "
-      "backup run` once with --recopy",
+      "nothing is deleted, because the newest points cannot be restored ({}); `cairn backup run` "
+      "replaces missing objects, at once with --recopy",
       found.problems.empty() ? "an object is missing" : found.problems.back()));
 }
 

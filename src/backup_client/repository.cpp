@@ -38,6 +38,18 @@ remote::RemoteSeams with_disk(const remote::RemoteSeams& seams, runtime::Disk& d
 
 std::string_view last_part(std::string_view key) { return key.substr(key.rfind('/') + 1); }
 
+std::vector<ListedPack> packs_among(const std::vector<remote::ListedObject>& listed) {
+  std::vector<ListedPack> packs;
+  for (const remote::ListedObject& object : listed) {
+    if (const auto name = backup::PackName::parse(last_part(object.key)))
+      packs.push_back({*name, object.size});
+  }
+  std::ranges::sort(packs, {}, [](const ListedPack& pack) {
+    return std::tuple(pack.name.number, pack.name.session, pack.name.generation);
+  });
+  return packs;
+}
+
 Task<Result<backup::Point>> newest_intact_of(Repository& repository) {
   const Repository::Points& points = repository.points();
   for (auto end = points.end(); end != points.begin();) {
@@ -317,16 +329,17 @@ Task<Result<std::vector<ListedPack>>> Repository::list_packs() {
 
 Task<Result<std::vector<ListedPack>>> Repository::list_packs_once() {
   CO_TRY(const auto listed, co_await list(history() + "packs/"));
-  std::vector<ListedPack> packs;
-  for (const remote::ListedObject& object : listed) {
-    if (const auto name = backup::PackName::parse(last_part(object.key)))
-      packs.push_back({*name, object.size});
-    if (as_of_) pack_versions_[object.key] = object.version;
+  if (as_of_) {
+    for (const remote::ListedObject& object : listed) pack_versions_[object.key] = object.version;
   }
-  std::ranges::sort(packs, {}, [](const ListedPack& pack) {
-    return std::tuple(pack.name.number, pack.name.session, pack.name.generation);
-  });
-  co_return packs;
+  co_return packs_among(listed);
+}
+
+Task<Result<std::vector<ListedPack>>> Repository::list_packs_from(std::uint64_t first) {
+  const std::string folder = history() + "packs/";
+  CO_TRY(const auto listed,
+         co_await store_->list_after(folder, fmt::format("{}{:012}", folder, first)));
+  co_return packs_among(listed);
 }
 
 Task<Result<>> Repository::create_pack(const backup::BuiltPack& pack) {

@@ -54,21 +54,4 @@ Task<Result<>> Repository::probe_point(std::uint64_t number, std::uint64_t bytes
   co_return Result<>();
 }
 
-Task<Result<std::vector<backup::ListedPack>>> Repository::list_packs_from(std::uint64_t first) {
-  const std::string folder = history() + "packs/";
-  const auto listed = co_await store_->list_after(folder, fmt::format("{}{:012}", folder, first));
-  if (!listed) co_return std::unexpected(listed.error());
-  std::vector<backup::ListedPack> packs;
-  for (const remote::ListedObject& object : *listed) {
-    const std::string_view key = object.key;
-    if (const auto name = backup::PackName::parse(key.substr(key.rfind('/') + 1)))
-      packs.push_back({*name, object.size});
-  }
-  std::ranges::sort(packs, {}, [](const backup::ListedPack& pack) {
-    const backup::PackName& name = pack.name;
-    return std::tuple(name.number, name.session, name.generation, name.contents_bytes);
-  });
-  co_return packs;
-}
-
 }  // namespace cairn::backup_client

@@ -178,7 +178,7 @@ Task<Result<>> StoreCheck::sweep(std::size_t requests) {
 Task<Result<>> StoreCheck::read(std::vector<ListedPack> packs, Reading reading) {
   const auto read_one = [this](const ListedPack& pack) { return repository_.read_contents(pack); };
   for (std::span<const ListedPack> left = packs; !left.empty();) {
-    const auto some = left.first(std::min(left.size(), requests_at_once));
+    const auto some = first_requests(left);
     left = left.subspan(some.size());
     const std::vector<Contents> contents =
         co_await gather_each<Contents>(repository_.shard().context(), some, read_one);

@@ -140,7 +140,7 @@ class Verifier {
 
   Task<Result<>> check_points(std::span<const std::uint64_t> left) {
     while (!left.empty()) {
-      const auto some = left.first(std::min(left.size(), requests_at_once));
+      const auto some = first_requests(left);
       const auto points = co_await repository_.read_points(some);
       for (std::size_t i = 0; i < some.size(); ++i) {
         if (!points[i] && !is_damage(points[i].error()))

@@ -35,8 +35,10 @@ void print_verification(const backup_client::Verification& result, bool has_read
   say("newest complete exact point: {}\n", point_words(result.last_good_exact, now));
   if (result.last_good != result.last_good_exact)
     say("newest complete inexact point: {}\n", point_words(result.last_good, now));
-  if (!result.is_newest_good)
-    say("new points may lack the same records; restart `cairn backup run` once with --recopy\n");
+  if (!result.is_newest_good) {
+    say("new points may lack the same records. `cairn backup run` replaces missing objects; for "
+        "corrupt records, restart it once with --recopy\n");
+  }
 }
 
 runtime::Task<int> verify_backup(Session& session, Globals globals,
