@@ -27,8 +27,6 @@ class Guard(NamedTuple):
 
 GUARDS = {
     "B1": Guard("a cut is exact only if no commit was under way", "backup", "Backup.*_B1"),
-    "B2": Guard("a cut reads the groups' offsets before the records", "backup", "Backup.*_B2"),
-    "B3": Guard("every broker confirms the leaders of a cut", "backup", "Backup.*_B3"),
     "CPY1": Guard("a renewal replaces a copy only where a cut can be exact", "backup", "Renewal.*_CPY1"),
     "CPY2": Guard("a copy that outlasts the tombstones is not trusted", "backup", "Renewal.*_CPY2"),
     "CPY3": Guard("a renewal is discarded with its copy", "backup", "Renewal.*_CPY3"),
@@ -42,6 +40,8 @@ GUARDS = {
     "CLM3": Guard("a point from before a loss of objects is not reported", "backup", "BackupClaims.*_CLM3"),
     "CLM4": Guard("a writer misses a needed pack in a listing", "backup", "BackupPackWatch.*_CLM4"),
     "CLM5": Guard("a writer's sweep finds a hole in a copy", "backup", "BackupPackWatch.*_CLM5"),
+    "B2": Guard("a cut reads the groups' offsets before the records", "backup", "Backup.*_B2"),
+    "B3": Guard("every broker confirms the leaders of a cut", "backup", "Backup.*_B3"),
     "B4": Guard("a restore drops aborted transactions", "backup", "Backup.*_B4"),
     "B5": Guard("a restore drops open transactions", "backup", "Backup.*_B5"),
     "B6": Guard("a transaction's offsets count only after its commit", "backup", "Backup.*_B6"),
