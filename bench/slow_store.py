@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An S3 server with the latency of AWS, in a process of its own. It keeps the objects in memory and verifies no signature, so that
-it takes neither the disk nor much CPU time from the brokers."""
+"""An S3 server with the latency of AWS, and optionally its rate per connection, in a process of its own. It keeps the objects in
+memory and verifies no signature, so that it takes neither the disk nor much CPU time from the brokers."""
 
 import concurrent.futures
 import contextlib
 import http.client
 import json
+import math
 import multiprocessing
 import threading
 import time
@@ -25,20 +26,28 @@ class TrustingHandler(s3_mock.Handler):
 
 
 class SlowServer(s3_mock.S3Mock):
-    def __init__(self) -> None:
+    def __init__(self, delay: float, bytes_per_second: float) -> None:
         super().__init__(TrustingHandler)
-        self.delay = DELAY_SECONDS
+        self.delay, self.bytes_per_second, self.page_size = delay, bytes_per_second, 1000
+
+    def serve(self, method: str, key: str, query: dict[str, str], span: str | None, body: bytes) -> Any:
+        """A connection carries one request at a time, so a pause for each body limits its rate."""
+        time.sleep(len(body) / self.bytes_per_second)
+        status, content, headers = super().serve(method, key, query, span, body)
+        time.sleep(len(content) / self.bytes_per_second)
+        return status, content, headers
 
     def download(self, key: str, span: str | None) -> Any:
         if key == STATISTICS:
-            sizes = {name: len(content) for name, content in list(self.objects.items()) if name.endswith(".log")}
-            return 200, json.dumps({"sent_bytes": self.sent_bytes, "segments": sizes}).encode(), {}
+            sizes = {name: len(content) for name, content in list(self.objects.items())}
+            segments = {name: size for name, size in sizes.items() if name.endswith(".log")}
+            return 200, json.dumps({"sent_bytes": self.sent_bytes, "stored_bytes": sum(sizes.values()), "segments": segments}).encode(), {}
         return super().download(key, span)
 
 
 class SlowStore:
     def __init__(self, port: int, url: str) -> None:
-        self.port, self.local = port, threading.local()
+        self.port, self.url, self.local = port, url, threading.local()
         self.settings = {"cairn.remote.storage.url": url, "cairn.remote.storage.access.key.id": s3_mock.KEY_ID,
                          "cairn.remote.storage.secret.access.key": s3_mock.SECRET}
 
@@ -61,8 +70,8 @@ class SlowStore:
 
 
 @contextlib.contextmanager
-def running() -> Iterator[SlowStore]:
-    server = SlowServer()
+def running(delay: float = DELAY_SECONDS, bytes_per_second: float = math.inf) -> Iterator[SlowStore]:
+    server = SlowServer(delay, bytes_per_second)
     process = multiprocessing.get_context("fork").Process(target=server.serve_forever, daemon=True)
     process.start()
     try:
