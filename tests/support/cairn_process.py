@@ -24,7 +24,7 @@ CACHE = pathlib.Path(os.environ.get("CAIRN_TEST_CACHE",
                                     pathlib.Path.home() / ".cache/cairn-tests"))
 # Other people's clients, as scripts/fetch-clients leaves them.
 PYTHON = CACHE / "python/bin/python"
-GO_CLIENT = CACHE / "go-client-5"
+GO_CLIENT = CACHE / "go-client-6"
 
 
 PORTS = random.Random()  # its own: tests seed the other

@@ -132,6 +132,10 @@ func main() {
 		printAsMember(os.Args[3], os.Args[4], os.Args[5])
 		return
 	}
+	if len(os.Args) > 5 && os.Args[2] == "read" {
+		readToEnd(os.Args[3], os.Args[4], os.Args[5:])
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), 150*time.Second)
 	defer cancel()
 	admin := kadm.NewClient(client())

@@ -19,7 +19,7 @@ def cairn_in_path(monkeypatch):
 
 
 def test_go():
-    need_clients("go", CACHE / "go-client-5")  # building that client has downloaded franz-go
+    need_clients("go", CACHE / "go-client-6")  # building that client has downloaded franz-go
     assert run("go", "test", "-count=1", "-vet=off", cwd=EXAMPLES / "go", seconds=2 * WAIT_SECONDS).splitlines()[-2] == "PASS"
 
 
