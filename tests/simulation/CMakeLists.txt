@@ -22,7 +22,7 @@ add_executable(cairn_simulate simulate.cpp run.cpp plan.cpp node.cpp nemesis.cpp
   operator_run.cpp operator_plan.cpp operator_clients.cpp record_ledger.cpp metadata_watch.cpp store_nemesis.cpp
   stored_segments.cpp read_back.cpp cluster_copy.cpp operator_incidents.cpp
   twin_run.cpp twin_plan.cpp twin_clients.cpp backup_scene.cpp backup_clients.cpp backup_checkers.cpp
-  stop_trial.cpp)
+  backup_ledger.cpp stop_trial.cpp)
 target_link_libraries(cairn_simulate PRIVATE cairn_world cairn_backup_client cairn_server cairn_client cairn_runtime_asio GTest::gtest)
 target_include_directories(cairn_simulate PRIVATE ${PROJECT_SOURCE_DIR})
 cairn_precompile(cairn_simulate ON)
@@ -118,6 +118,8 @@ cairn_test_program(cairn_quorum_tests SOURCES quorum_test.cpp quorum_disk_test.c
                    node.cpp sim_bucket.cpp dead_letter_test.cpp canary.cpp disk_damage.cpp disk_election_test.cpp
                    disk_health_test.cpp faulty_disk_test.cpp remote_tier_test.cpp
                    LINK cairn_server cairn_client cairn_world cairn_runtime_asio)
+cairn_test_program(cairn_backup_cost_tests SOURCES backup_cost_test.cpp backup_clients.cpp quorum_cluster.cpp node.cpp sim_bucket.cpp
+                   LINK cairn_backup_client cairn_server cairn_client cairn_world cairn_runtime_asio)
 cairn_test_program(cairn_checkers_tests SOURCES checkers_test.cpp checkers.cpp checkers_topics.cpp
                    transaction_checkers_test.cpp transaction_checkers.cpp group_checkers_test.cpp
                    ownership_checker.cpp share_checkers.cpp LINK cairn_runtime_asio)

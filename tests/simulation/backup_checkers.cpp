@@ -14,41 +14,42 @@ namespace {
 
 struct StoredExtent {
   std::uint64_t pack;
-  backup::Extent extent;
+  const backup::Extent* extent;
   BytesView batches;
 };
+using ExtentsByCopy = std::map<backup::CopyId, std::vector<StoredExtent>>;
 
-Result<std::vector<StoredExtent>> stored_extents(const backup::Point& point,
-                                                 const StoredObjects& objects) {
+ExtentsByCopy stored_extents(const backup::Point& point, const StoredPacks& packs) {
   std::vector<backup::ListedPack> listed;
-  std::map<std::string, BytesView> contents;
-  for (const auto& [key, content] : objects) {
-    const auto name = backup::PackName::parse(std::string_view(key).substr(key.rfind('/') + 1));
-    if (!name || !key.contains("/packs/")) continue;
-    listed.push_back({*name, content.size()});
-    contents[name->text()] = content;
-  }
-  std::vector<StoredExtent> all;
-  const auto packs = backup::packs_of(listed, point.state.sessions, point.header.next_pack);
-  for (const auto& [number, pack] : packs) {
-    const BytesView content = contents.at(pack.name.text());
-    TRY(const auto extents, backup::decode_contents(pack, content.first(pack.name.contents_bytes)));
-    for (const backup::Extent& extent : extents)
-      all.push_back({number, extent, content.subspan(extent.position, extent.bytes)});
+  for (const auto& [name, pack] : packs) listed.push_back(pack->listed);
+  ExtentsByCopy all;
+  const auto used = backup::packs_of(listed, point.state.sessions, point.header.next_pack);
+  for (const auto& [number, one] : used) {
+    const StoredPack& pack = *packs.at(one.name.text());
+    for (const backup::Extent& extent : pack.extents) {
+      all[extent.copy].push_back(
+          {number, &extent, BytesView(pack.content).subspan(extent.position, extent.bytes)});
+    }
   }
   return all;
 }
 
-Result<FinalLog> restored_log(const backup::Copy& copy, std::vector<StoredExtent> extents) {
-  std::erase_if(extents, [&](const StoredExtent& one) {
-    return one.extent.copy != copy.id || !backup::overlaps(copy, one.extent);
-  });
+backup::CopyCoverage coverage_of(const backup::Copy& copy,
+                                 const std::vector<StoredExtent>& extents) {
   backup::CopyCoverage coverage;
-  for (const StoredExtent& one : extents) coverage.add(one.pack, one.extent);
+  for (const StoredExtent& one : extents) {
+    if (backup::overlaps(copy, *one.extent)) coverage.add(one.pack, *one.extent);
+  }
+  return coverage;
+}
+
+Result<FinalLog> restored_log(const backup::Copy& copy, const std::vector<StoredExtent>& extents) {
+  const backup::CopyCoverage coverage = coverage_of(copy, extents);
   if (coverage.first_hole(copy)) return fail(ErrorCode::corrupt_message, "the packs have a hole");
   backup::PlainLog log(copy, coverage.aborted, Offset(0));
   for (const StoredExtent& one : extents) {
-    TRY(log.add(one.extent, one.batches));
+    if (!backup::overlaps(copy, *one.extent)) continue;
+    TRY(log.add(*one.extent, one.batches));
   }
   TRY(log.finish(0));
   FinalLog values;
@@ -57,6 +58,7 @@ Result<FinalLog> restored_log(const backup::Copy& copy, std::vector<StoredExtent
   };
   for (const backup::PlainLog::Chunk& chunk : log.chunks()) {
     for (record::BatchIterator batches(chunk.batches); const auto batch = batches.next();) {
+      if (batch->is_control()) continue;
       TRY(record::for_each_record(*batch, {}, add));
     }
   }
@@ -133,24 +135,21 @@ std::string why_plain_records_lack(const RestoredState& state, const PlainLedger
 
 }  // namespace
 
-Result<std::vector<backup::Point>> stored_points(const StoredObjects& objects) {
-  std::vector<backup::Point> points;
-  backup::Point point;
-  for (const auto& [key, content] : objects) {
-    if (!key.contains("/points/")) continue;
-    TRY(const backup::StoredPoint stored, backup::decode_point(content));
-    TRY(point.advance(stored));
-    points.push_back(point);
-  }
-  return points;
+bool has_all_records(const backup::Point& point, const StoredPacks& packs) {
+  ExtentsByCopy extents = stored_extents(point, packs);
+  return std::ranges::none_of(point.state.copies, [&](const auto& row) {
+    const auto& [partition, copy] = row;
+    return partition.topic != backup::offsets_topic &&
+           coverage_of(copy, extents[copy.id]).first_hole(copy).has_value();
+  });
 }
 
-Result<RestoredState> restored_state(const backup::Point& point, const StoredObjects& objects) {
+Result<RestoredState> restored_state(const backup::Point& point, const StoredPacks& packs) {
   RestoredState state;
-  TRY(const std::vector<StoredExtent> extents, stored_extents(point, objects));
+  ExtentsByCopy extents = stored_extents(point, packs);
   for (const auto& [partition, copy] : point.state.copies) {
     if (partition.topic == backup::offsets_topic) continue;
-    TRY(state.logs[partition], restored_log(copy, extents));
+    TRY(state.logs[partition], restored_log(copy, extents[copy.id]));
     state.bounds[partition] = {copy.start, copy.end};
   }
   for (const auto& [key, offset] : point.state.offsets) {

@@ -3,6 +3,7 @@
 // state (I62 to I64 of SIMULATION.md). Pure. Owner: none.
 #pragma once
 
+#include <cairn/backup/pack.hpp>
 #include <cairn/backup/point.hpp>
 
 #include "checkers.hpp"
@@ -27,11 +28,15 @@ struct RestoredState {
   bool operator==(const RestoredState&) const = default;
 };
 
-using StoredObjects = std::map<std::string, BytesView>;
+struct StoredPack {
+  backup::ListedPack listed;
+  std::vector<backup::Extent> extents;
+  Bytes content;
+};
+using StoredPacks = std::map<std::string, const StoredPack*>;  // by name
 
-/// All points among the objects, in order. Fails if one cannot be loaded.
-Result<std::vector<backup::Point>> stored_points(const StoredObjects& objects);
-Result<RestoredState> restored_state(const backup::Point& point, const StoredObjects& objects);
+bool has_all_records(const backup::Point& point, const StoredPacks& packs);
+Result<RestoredState> restored_state(const backup::Point& point, const StoredPacks& packs);
 /// Empty if the cluster had this state.
 std::string why_impossible(const RestoredState& state, const TransactionHistory& history,
                            const PlainLedger& ledger);

@@ -34,6 +34,7 @@ config::RemoteStorageConfig backup_location() {
 BackupProcess::BackupProcess(world::Process& process, SimBucket& bucket,
                              std::vector<runtime::Endpoint> brokers)
     : process_(process),
+      began_(process.clock().now()),
       options_(backup_client_options(std::move(brokers))),
       http_(bucket.client(process.clock())),
       repository_(backup_location(), {process.shard(), process.disk(), *http_}),
@@ -54,6 +55,18 @@ Task<> BackupProcess::prune(backup_client::PruneOptions options) {
     const auto pruned = co_await backup_client::prune(repository_, std::move(options));
     if (!pruned) result = std::unexpected(pruned.error());
   }
+  logging::debug("prune: {}", result ? "done" : result.error().message());
+  outcome_ = result;
+}
+
+Task<> BackupProcess::verify(backup_client::Verification& into) {
+  Result<> result = co_await repository_.open_history("");
+  if (result) {
+    const auto found =
+        co_await backup_client::verify(repository_, backup_client::VerifyDepth::contents);
+    if (found) into = *found;
+    if (!found) result = std::unexpected(found.error());
+  }
   outcome_ = result;
 }
 
@@ -67,9 +80,11 @@ Task<> BackupProcess::restore(backup::RestoreRequest request) {
   outcome_ = result;
 }
 
-Task<> BackupProcess::produce_plainly(PlainLedger& ledger, std::int16_t replicas) {
+Task<> BackupProcess::produce_plainly(PlainLedger& ledger, TopicPlan trimmed) {
+  const std::int16_t replicas = trimmed.replication_factor;
   std::vector<client::NewTopic> topics{{trimmed_input.topic, 1, replicas, {}, {}},
                                        {compacted_table.topic, 1, replicas, {}, {}}};
+  topics[0].configs = {trimmed.configs.begin(), trimmed.configs.end()};
   topics[1].configs = {
       {"cleanup.policy", "compact"}, {"segment.ms", "500"}, {"min.cleanable.dirty.ratio", "0.1"}};
   const auto exists = [](const client::Answered& answer) {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// A backup beside a simulated run with transactions. One or two writers and `prune` use a faulty
-// bucket, and are paused and killed. Then a topic is restored under the same faults. Owner: the
-// run.
+// A backup beside a simulated run with transactions. One or two writers and up to two runs of
+// `prune` use a faulty bucket, which may also lose objects, and are paused and killed. Then a topic
+// is restored under the same faults, and the backup is verified. Owner: the run.
 #pragma once
 
 #include "backup_clients.hpp"
+#include "backup_ledger.hpp"
 #include "cluster_nemesis.hpp"
 #include "run.hpp"
 
@@ -17,12 +18,16 @@ class BackupScene {
 
   /// Starts and strikes the processes; called between the faults of the cluster.
   void misbehave();
-  /// After the cluster has healed: whether a new exact point was written since the first call.
+  /// After the cluster has healed: whether an exact point was written since the first call, and
+  /// the bucket has all its objects.
   bool has_new_exact_point();
+  /// The limit for that. A writer pauses before it repairs a repeated loss.
+  Duration recovery_time() const { return std::chrono::minutes(objects_.has_losses() ? 3 : 1); }
   /// Ends the writers while transactions are still open.
   void stop_writing();
   /// False if the restore does not finish. `heal` returns when the cluster is whole again.
   bool restore_under_faults(const std::function<bool()>& heal);
+  void add_to(RunResult& result) const;
   /// REQUIRES: `history` has the final logs.
   void judge(const TransactionHistory& history, RunResult& result) const;
 
@@ -31,25 +36,40 @@ class BackupScene {
   void end(const std::string& host);
   bool runs(const std::string& host) const;
   void start_writer(const std::string& host);
-  void tend_pruner();
-  /// Returns whether the restore is complete.
-  bool tend_restore();
+  void tend_pruners();
   void strike(const std::string& host);
-  StoredObjects present_objects() const;
-  StoredObjects written_objects() const;
-  std::vector<Violation> violations(const TransactionHistory& history, std::size_t& exact) const;
+  void note_change(const std::string& key);
+  void lose_objects();
+  void lose_one_of(std::string_view folder);
+  void lose(const std::string& key);
+  /// Returns whether the restore is complete, or has failed for a good reason.
+  bool tend_restore();
+  bool has_restored() const;
+  void await_uploads(const std::string& source);
+  bool read_restored(const std::string& source);
+  bool verify();
+  std::optional<Violation> wrong_point(const TransactionHistory& history) const;
+  std::optional<Violation> wrong_restore() const;
+  std::optional<Violation> wrong_verification() const;
 
   world::World& world_;
   QuorumCluster& cluster_;
   const ClusterPlan& plan_;
   ClusterNemesis& nemesis_;
   SimBucket bucket_{world_};
-  bool has_rival_, prunes_;
+  BackupLedger objects_;
+  bool has_rival_;
+  int pruners_;
+  double loss_rate_;     // for each round of faults
+  int losses_left_ = 2;  // the writer delays the repair of further losses by minutes
   std::map<std::string, BackupProcess*> processes_;
   PlainLedger ledger_;
-  std::optional<std::uint64_t> point_at_healing_;
+  std::optional<std::size_t> points_at_healing_;
+  const WrittenPoint* restored_point_ = nullptr;
   backup::RestoreRequest request_;
   RestoredState restored_;
+  std::int64_t remote_offsets_ = 0;  // of the restored topic, which no replica has on its disk
+  backup_client::Verification verification_;
 };
 
 }  // namespace cairn::simulation

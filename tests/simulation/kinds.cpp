@@ -34,6 +34,7 @@ RunResult simulate_tiering(const RunOptions& untiered) {
 RunResult simulate_backup(const RunOptions& without) {
   RunOptions options = without;
   options.has_backup = true;
+  options.is_tiered = options.seed % 3 == 0;
   if (options.seed % 8 == 0) return simulate_transactions_with_faulty_disk(options);
   return simulate_transactions(options);
 }

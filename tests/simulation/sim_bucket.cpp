@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim_bucket.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <cairn/base/log.hpp>
@@ -14,8 +15,6 @@ using runtime::HttpReply;
 
 constexpr std::string_view store_origin = "http://store:9000", bucket_path = "/bucket";
 constexpr std::string_view store_key_id = "simulated", store_secret = "secret";
-/// Entries per page of a listing. It is small, so that most listings have several pages.
-constexpr std::size_t page_size = 5;
 
 enum class StoreFault : std::uint8_t {
   dropped_request,
@@ -108,6 +107,7 @@ runtime::Task<Result<HttpReply>> SimBucket::transfer(runtime::Clock& clock,
                                : none;
   if (fault == outage && random.chance(0.2))
     outage_end_ = world_.now() + milliseconds(random.between(500, 6'000));
+  ++requests_;
   writes_ += call.method != "GET" && call.method != "HEAD" ? 1 : 0;
   Duration latency = milliseconds(random.between(1, 20)) + conditions_.delay;
   if (call.method == "DELETE") latency += conditions_.deletion_delay;
@@ -156,10 +156,11 @@ HttpReply SimBucket::respond(const runtime::HttpCall& call) {
   if (request.method == "GET") return download(request, key);
   if (request.headers.contains("if-none-match")) {
     if (objects_.contains(key)) return s3_error(412, "PreconditionFailed");
-    created_[key] = {to_bytes(call.body), world_.now()};
+    created_[key] = world_.now();
   }
   if (request.method == "PUT") objects_[key] = to_bytes(call.body);
   if (request.method == "DELETE") objects_.erase(key);
+  if (on_change_) on_change_(key);
   return {.status = request.method == "PUT" ? 200 : 204};
 }
 
@@ -201,6 +202,7 @@ HttpReply SimBucket::list(const security::AwsRequest& request) const {
     return found == request.query.end() ? std::string() : found->second;
   };
   const std::string prefix = parameter("prefix"), delimiter = parameter("delimiter");
+  const std::size_t page_size = conditions_.page_size;
   std::size_t room =
       std::min(text::number<std::size_t>(parameter("max-keys")).value_or(page_size), page_size);
   std::string last = std::max(parameter("continuation-token"), parameter("start-after"));
@@ -235,10 +237,10 @@ HttpReply SimBucket::list(const security::AwsRequest& request) const {
 std::string SimBucket::last_modified(const std::string& key) const {
   const auto created = created_.find(key);
   if (created == created_.end()) return "";
-  const auto seconds =
-      std::chrono::floor<std::chrono::seconds>(created->second.time.time_since_epoch()).count();
-  return fmt::format("<LastModified>2027-01-01T{:02}:{:02}:{:02}Z</LastModified>", seconds / 3600,
-                     seconds / 60 % 60, seconds % 60);
+  using namespace std::chrono;
+  const auto time = sys_days(2027y / 1 / 1) + floor<seconds>(created->second.time_since_epoch());
+  return fmt::format("<LastModified>{:%FT%T}Z</LastModified>",
+                     fmt::gmtime(system_clock::to_time_t(time)));
 }
 
 HttpReply SimBucket::download(const security::AwsRequest& request, const std::string& key) {

@@ -5,6 +5,7 @@
 // an object only by lose(). Owner: the run; it outlives the nodes.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -25,15 +26,12 @@ struct BucketConditions {
   std::set<std::string> hidden = {};
   /// As without s3:ListBucket: a listing and a missing object both give status 403.
   bool denies_listing = false;
+  /// Entries per page of a listing. It is small, so that most listings have several pages.
+  std::size_t page_size = 5;
 };
 
 class SimBucket {
  public:
-  struct Created {
-    Bytes content;
-    Instant time;
-  };
-
   explicit SimBucket(world::World& world) : world_(world) {}
 
   /// What a node needs to use it.
@@ -46,14 +44,16 @@ class SimBucket {
   /// Removes an object as a lifecycle rule or another program would.
   void lose(const std::string& key) { objects_.erase(key); }
 
+  /// Called after each PUT and DELETE of a whole object.
+  void on_change(std::function<void(const std::string& key)> look) { on_change_ = std::move(look); }
+
   /// Whether the object names the cluster that owns the store, and so belongs to no segment.
   static bool is_owner_mark(std::string_view key) { return key.starts_with("cairn-owner-"); }
   const std::map<std::string, Bytes>& objects() const { return objects_; }
-  /// The objects that were written with If-None-Match, also those that were deleted since.
-  const std::map<std::string, Created>& created() const { return created_; }
   std::size_t open_uploads() const { return uploads_.size(); }
   /// Requests with a wrong signature or checksum, which no fault explains.
   std::size_t invalid_requests() const { return invalid_requests_; }
+  std::size_t requests() const { return requests_; }
   std::size_t downloads() const { return downloads_; }
   /// Whether a request other than a DELETE is being delayed, or meets a fault.
   bool is_slow() const { return world_.now() < slow_until_; }
@@ -81,9 +81,11 @@ class SimBucket {
   Instant outage_end_{}, slow_until_{};
   BucketConditions conditions_;
   std::map<std::string, Bytes> objects_;
-  std::map<std::string, Created> created_;
+  std::map<std::string, Instant> created_;  // of those written with If-None-Match
+  std::function<void(const std::string& key)> on_change_;
   std::map<std::string, Multipart> uploads_;  // by ID
   std::size_t started_uploads_ = 0, invalid_requests_ = 0, downloads_ = 0, writes_ = 0;
+  std::size_t requests_ = 0;
 };
 
 }  // namespace cairn::simulation

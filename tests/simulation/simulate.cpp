@@ -37,6 +37,7 @@ constexpr std::string_view usage = R"(Usage: cairn_simulate [OPTION]...
   --twice N        run every Nth seed twice and compare the traces (default: 10; 0: none)
   --until-found    stop at the first seed that fails
   --log            print the logs of the nodes and clients
+  --plans          also print the plan of each seed that passes
   --mutant ID      disable this guard (docs/internals/GUARDS.md)
   --mutants IDS    for each guard (all, or ID,ID), search for a seed that fails without it
   --most N         the number of seeds in each such search (default: 1000)
@@ -52,7 +53,7 @@ const std::map<std::string_view, OptionValue> known_options{
     {"--twice", OptionValue::number},   {"--until-found", OptionValue::none},
     {"--log", OptionValue::none},       {"--mutant", OptionValue::text},
     {"--mutants", OptionValue::text},   {"--most", OptionValue::number},
-    {"--help", OptionValue::none}};
+    {"--help", OptionValue::none},      {"--plans", OptionValue::none}};
 
 std::optional<std::uint64_t> to_number(std::string_view text) {
   std::uint64_t number = 0;
@@ -163,7 +164,10 @@ void tell_seed(int) {
 }
 
 bool report(const Arguments& arguments, std::uint64_t seed, const RunResult& result) {
-  if (result.violations.empty()) return true;
+  if (result.violations.empty()) {
+    if (arguments.given.contains("--plans")) fmt::print("seed {} passed ({})\n", seed, result.plan);
+    return true;
+  }
   fmt::print("seed {} broke ({})\n", seed, result.plan);
   for (std::size_t i = 0; i < result.violations.size() && i < 5; ++i) {
     fmt::print("  {}: {}\n", result.violations[i].invariant, result.violations[i].what);

@@ -341,7 +341,7 @@ class TransactionRun {
 
   bool finish_backup() {
     const bool has_point =
-        eventually([this] { return backup_->has_new_exact_point(); }, longest_wait);
+        eventually([this] { return backup_->has_new_exact_point(); }, backup_->recovery_time());
     backup_->stop_writing();
     return has_point;
   }
@@ -392,6 +392,7 @@ class TransactionRun {
     if (tiers_) tiers_->add_to(result);
     if (exhausts_epochs_) result.plan += " last epochs";
     if (kills_coordinators_) result.plan += " killed coordinators";
+    if (backup_) backup_->add_to(result);
     for (const Violation& one : probe_.violations()) result.violations.push_back(one);
     for (const TransactionAttempt& attempt : history_.attempts) {
       if (attempt.fate == Fate::committed) result.acknowledged += attempt.writes.size();
