@@ -75,18 +75,20 @@ void BackupLedger::note_lost(const std::string& key, Instant now) {
 }
 
 std::string BackupLedger::words() const {
-  std::set<backup::CopyId> begun, finished;
+  std::set<backup::CopyId> renewals, table_copies;
   for (const WrittenPoint& one : points_) {
-    for (const auto& [partition, copy] : one.point.state.renewals) begun.insert(copy.id);
-    for (const auto& [partition, copy] : one.point.state.copies) {
-      if (begun.contains(copy.id)) finished.insert(copy.id);
-    }
+    const backup::State& state = one.point.state;
+    for (const auto& [partition, copy] : state.renewals) renewals.insert(copy.id);
+    if (state.copies.contains(compacted_table))
+      table_copies.insert(state.copies.at(compacted_table).id);
   }
   const auto is_merged = [](const StoredPack& pack) { return pack.listed.name.merged > 0; };
-  return fmt::format("{} exact points, {} merges, {} of {} renewals, {} lost objects",
-                     std::ranges::count_if(points_, &WrittenPoint::is_exact),
-                     std::ranges::count_if(packs_, is_merged), finished.size(), begun.size(),
-                     losses_.size());
+  return fmt::format(
+      "{} exact points, {} merges, {} copies of the table, {} renewals across points, "
+      "{} lost objects",
+      std::ranges::count_if(points_, &WrittenPoint::is_exact),
+      std::ranges::count_if(packs_, is_merged), table_copies.size(), renewals.size(),
+      losses_.size());
 }
 
 void BackupLedger::add_point(const std::string& key, BytesView content) {

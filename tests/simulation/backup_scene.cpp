@@ -43,8 +43,10 @@ BackupScene::BackupScene(world::World& world, QuorumCluster& cluster, const Clus
       plan_(plan),
       nemesis_(nemesis),
       has_rival_(world.random().chance(0.25)),
+      has_slow_network_(world.random().chance(0.4)),
       pruners_(world.random().chance(0.8) ? static_cast<int>(world.random().between(1, 2)) : 0),
       loss_rate_(world.random().chance(0.35) ? 0.2 : 0) {
+  if (world.random().chance(0.7)) bucket_.conditions().page_size = 50;
   bucket_.on_change([this](const std::string& key) { note_change(key); });
   bucket_.set_fault_rate(world.random().chance(0.5) ? 0.03 : 0);
 }
@@ -71,7 +73,7 @@ void BackupScene::start_writer(const std::string& host) {
   Random& random = world_.random();
   const backup_client::WriterOptions options{
       .interval = std::chrono::milliseconds(random.between(100, 1'000)),
-      .compacted_age = random.chance(0.5) ? Duration(3s) : Duration(1h),
+      .compacted_age = random.chance(0.7) ? Duration(2s) : Duration(1h),
       .pack_bytes = static_cast<std::size_t>(random.between(200, 20'000))};
   BackupProcess& writer = start(host);
   world_.process(host)->shard().tasks().spawn(writer.write(options));
@@ -81,14 +83,11 @@ void BackupScene::tend_pruners() {
   Random& random = world_.random();
   for (const char* host : std::span(pruner_hosts).first(static_cast<std::size_t>(pruners_))) {
     if (runs(host)) strike(host);
-    if (runs(host) || random.chance(0.5)) continue;
+    if (runs(host) || random.chance(0.25)) continue;
     backup_client::PruneOptions options{
-        .window = std::chrono::seconds(random.between(0, 5)),
+        .window = std::chrono::seconds(random.between(0, 3)),
         .erasure = random.chance(0.5) ? backup::Erasure::all : backup::Erasure::when_half_unused};
-    [&](auto& o) {
-      if constexpr (requires { o.pack_bytes; })
-        o.pack_bytes = static_cast<std::size_t>(random.between(2'000, 60'000));
-    }(options);  // TEMPORARY
+    options.pack_bytes = static_cast<std::uint64_t>(random.between(2'000, 60'000));
     BackupProcess& pruner = start(host);
     world_.process(host)->shard().tasks().spawn(pruner.prune(options));
   }
@@ -102,6 +101,9 @@ void BackupScene::strike(const std::string& host) {
 }
 
 void BackupScene::misbehave() {
+  // The topics are so small that only slow fetches make a renewal last for several points.
+  Duration& delay = world_.fabric().conditions().most_delay;
+  if (has_slow_network_) delay = std::max<Duration>(delay, 30ms);
   if (!processes_.contains("plain")) {
     BackupProcess& producer = start("plain");
     TopicPlan trimmed;
@@ -216,8 +218,19 @@ bool BackupScene::restore_under_faults(const std::function<bool()>& heal) {
   }
   bucket_.set_fault_rate(0);
   if (!heal() || !cluster_.run_until([this] { return tend_restore(); }, 3min)) return false;
-  for (const char* host : pruner_hosts) end(host);
-  return (!has_restored() || read_restored(source)) && verify();
+  return (!has_restored() || read_restored(source)) && finish_pruning(heal) && verify();
+}
+
+/// Strikes follow each other quickly here, so that many of them meet a merge.
+bool BackupScene::finish_pruning(const std::function<bool()>& heal) {
+  if (pruners_ == 0) return true;
+  for (int round = 0; round < 8; ++round) {
+    tend_pruners();
+    nemesis_.pass(std::chrono::milliseconds(world_.random().between(0, 600)));
+  }
+  const auto is_running = [this](const char* host) { return runs(host); };
+  return heal() &&
+         cluster_.run_until([&] { return std::ranges::none_of(pruner_hosts, is_running); }, 2min);
 }
 
 /// Lets local retention delete the restored records, so that the reader needs the remote tier.

@@ -47,6 +47,7 @@ class BackupScene {
   bool has_restored() const;
   void await_uploads(const std::string& source);
   bool read_restored(const std::string& source);
+  bool finish_pruning(const std::function<bool()>& heal);
   bool verify();
   std::optional<Violation> wrong_point(const TransactionHistory& history) const;
   std::optional<Violation> wrong_restore() const;
@@ -58,7 +59,7 @@ class BackupScene {
   ClusterNemesis& nemesis_;
   SimBucket bucket_{world_};
   BackupLedger objects_;
-  bool has_rival_;
+  bool has_rival_, has_slow_network_;
   int pruners_;
   double loss_rate_;     // for each round of faults
   int losses_left_ = 2;  // the writer delays the repair of further losses by minutes
