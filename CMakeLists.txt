@@ -48,7 +48,7 @@ cairn_module(backup LINK cairn_group cairn_transaction)  # pure
 cairn_module(registry ASIO LINK cairn_schema cairn_runtime)
 cairn_module(remote ASIO LINK cairn_tiering cairn_runtime cairn_metadata cairn_status)
 cairn_module(setup ASIO LINK cairn_transport CLI11::CLI11)
-cairn_module(backup_client ASIO LINK cairn_backup cairn_client cairn_remote)
+cairn_module(backup_client ASIO LINK cairn_backup cairn_balance cairn_client cairn_remote)
 cairn_module(diagnosis ASIO LINK cairn_backup cairn_client cairn_status cairn_metadata)  # pure; it takes value types from the client
 cairn_module(survey ASIO LINK cairn_diagnosis cairn_transaction)
 cairn_module(controller ASIO LINK cairn_storage cairn_raft cairn_metadata cairn_transport)

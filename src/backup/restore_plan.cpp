@@ -4,9 +4,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/backup/restore_gaps.hpp>
 #include <cairn/backup/restore_plan.hpp>
 #include <cairn/base/crc32c.hpp>
 #include <cairn/base/display.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/config/topic_config.hpp>
 
@@ -63,10 +65,16 @@ PlannedTopic plan_topic(const RestoreRequest& request, const std::string& name, 
       planned.settings.try_emplace(key, value);
     }
   }
-  for (const char* key : inherited_keys) {
+  const auto inherit = [&](const std::string& key) {
     const auto value = topic.effective.find(key);
     if (value != topic.effective.end() && !planned.settings.contains(key))
       planned.inherited.insert(*value);
+  };
+  for (const char* key : inherited_keys) inherit(key);
+  if (planned.setting("cleanup.policy").contains("compact")) {
+    inherit("delete.retention.ms");
+  } else {
+    planned.inherited.erase("min.compaction.lag.ms");
   }
   if (!topic.has_settings)
     plan.unrestored.push_back(fmt::format("the settings of {}, which the backup lacks", name));
@@ -127,13 +135,18 @@ void plan_offsets(const Point& point, RestorePlan& plan) {
   std::map<std::string_view, const PlannedTopic*> planned;
   for (const PlannedTopic& topic : plan.topics) planned[topic.source] = &topic;
   std::set<std::string> lowered;
+  std::map<std::string, std::vector<std::string>> left_out;
   const auto add = [&](OffsetsByGroup& to, const std::string& group,
                        const TopicPartition& partition, GroupOffset offset) {
     const auto topic = planned.find(partition.topic);
     const auto copy = point.state.copies.find(partition);
-    if (topic == planned.end() || copy == point.state.copies.end()) return;
+    if (topic == planned.end()) return;
     const TopicId id = point.state.topics.at(partition.topic).id;
     if (!offset.topic_id.is_zero() && offset.topic_id != id) return;  // of a deleted topic
+    if (copy == point.state.copies.end()) {
+      left_out[group].push_back(fmt::format("{}", partition));
+      return;
+    }
     if (offset.offset > copy->second.end) lowered.insert(group);
     offset.offset = std::min(offset.offset, copy->second.end);
     // An offset from OffsetFetch comes first, and is newer than one from the log.
@@ -144,9 +157,20 @@ void plan_offsets(const Point& point, RestorePlan& plan) {
   }
   for (const auto& [key, start] : point.state.share_starts)
     add(plan.share_groups, key.first, key.second, {.offset = start});
-  if (!lowered.empty()) {
+  for (const auto& [group, partitions] : left_out) {
+    plan.unrestored.push_back(
+        fmt::format("the offsets of the group {} for {}, of which the point has no copy", group,
+                    some_of(partitions)));
+  }
+  if (lowered.empty()) return;
+  // At an exact point, such an offset was beyond the source's log end too.
+  const std::string groups = some_of({lowered.begin(), lowered.end()});
+  if (point.header.kind == PointKind::exact) {
     plan.notes.push_back("offsets beyond the restored records are lowered to the log end for " +
-                         some_of({lowered.begin(), lowered.end()}));
+                         groups);
+  } else {
+    plan.unrestored.push_back(fmt::format(
+        "records that {} had consumed; those offsets are lowered to the log end", groups));
   }
 }
 
@@ -175,15 +199,8 @@ void add_notes(const RestoreRequest& request, const Point& point, RestorePlan& p
   const PointHeader& header = point.header;
   std::set<std::string_view> sources;
   for (const PlannedTopic& topic : plan.topics) sources.insert(topic.source);
-  for (const std::string& flaw : header.flaws)
-    plan.notes.push_back("the point is not exact: " + flaw);
-  if (header.kind == PointKind::partial)
-    plan.unrestored.emplace_back("the records that were not copied yet at this partial point");
-  if (request.is_of_whole_cluster()) {
-    if (!header.selection.empty()) plan.notes.push_back("the backup has only " + header.selection);
-    for (const std::string& omission : header.omissions)
-      plan.unrestored.push_back("the backup lacks " + omission);
-  }
+  if (request.is_of_whole_cluster() && !header.selection.empty())
+    plan.notes.push_back("the backup has only " + header.selection);
   for (const auto& [copy, loss] : point.state.losses) {
     if (sources.contains(loss.partition.topic)) plan.notes.push_back(describe(loss));
   }
@@ -203,7 +220,50 @@ void add_notes(const RestoreRequest& request, const Point& point, RestorePlan& p
   }
 }
 
+std::string or_exact(const PointHeader& header) {
+  const LastSeen& exact = header.last_exact;
+  if (exact.point == 0) return "";
+  return fmt::format(", or take the exact one of {} with --point {}", time_text(exact.time),
+                     exact.point);
+}
+
+constexpr std::int64_t hour_ms = 3'600'000, day_ms = 24 * hour_ms;
+
+/// -1 if no record expires.
+std::int64_t retention_of(std::string_view policy, std::string_view retention_ms) {
+  if (!policy.empty() && !policy.contains("delete")) return -1;
+  return text::parse_integer(retention_ms).value_or(7 * day_ms);
+}
+
+/// Of the time that a topic's unexpired records spanned at the point: more than half has expired
+/// since, or more than a tenth that is longer than an hour.
+bool has_lost_much(const Point& point, const std::string& source, std::int64_t oldest,
+                   std::int64_t expired_before) {
+  const Topic& topic = point.state.topics.at(source);
+  const PlannedTopic original{.settings = topic.overrides, .inherited = topic.effective};
+  const std::int64_t retention =
+      retention_of(original.setting("cleanup.policy"), original.setting("retention.ms"));
+  const std::int64_t time = std::max<std::int64_t>(point.header.time, 0);
+  const std::int64_t from = retention < 0 ? oldest : std::max(oldest, time - retention);
+  const std::int64_t lost = expired_before - from, span = time - from;
+  return lost > 0 && (lost > span / 2 || (lost > span / 10 && lost > hour_ms)) && !MUTANT("RST7");
+}
+
 }  // namespace
+
+std::string PlannedTopic::setting(const std::string& key) const {
+  for (const Settings* some : {&settings, &inherited}) {
+    if (const auto value = some->find(key); value != some->end()) return value->second;
+  }
+  return {};
+}
+
+bool PlannedTopic::is_uploaded() const {
+  const auto is_true = [this](const std::string& key) {
+    return text::parse_boolean(setting(key)).value_or(false);
+  };
+  return is_true("remote.storage.enable") && !is_true("remote.log.copy.disable");
+}
 
 std::string ImportMark::text() const {
   return fmt::format("{}:{}:{}:{:08x}:{:08x}:{}", topic, point, advance, at_checksum,
@@ -232,6 +292,26 @@ std::optional<std::uint64_t> resumed_point(const RestoreRequest& request, const 
       return mark->point;
   }
   return std::nullopt;
+}
+
+Result<std::optional<std::uint64_t>> fixed_point(const RestoreRequest& request,
+                                                 const TargetFacts& target,
+                                                 std::string_view cluster_id,
+                                                 const std::set<std::uint64_t>& kept) {
+  const std::optional<std::uint64_t> number =
+      request.point ? request.point : resumed_point(request, target, cluster_id);
+  if (!number || kept.contains(*number)) return number;
+  return invalid(fmt::format(
+      "the backup has no point {}{}; `cairn backup list --points` shows those that it has", *number,
+      request.point ? "" : ", from which an incomplete topic came; delete that topic"));
+}
+
+Result<> check_fixed_point(const RestoreRequest& request, const PointHeader& header) {
+  if (header.kind == PointKind::exact || request.takes_inexact || !request.point) return {};
+  return invalid(fmt::format(
+      "point {} is {}, so transactions may be torn and partitions may be behind; add --inexact to "
+      "restore it{}",
+      header.number, to_string(header.kind), or_exact(header)));
 }
 
 Result<std::optional<std::uint64_t>> point_before_deletion(const RestoreRequest& request,
@@ -277,11 +357,51 @@ Result<std::uint64_t> usable_point(const RestoreRequest& request, const PointHea
       choice, time_text(whole.time)));
 }
 
+Result<ChosenPoint> choose_point(const RestoreRequest& request, const PointHeader& newest,
+                                 PointLimit limit) {
+  ChosenPoint chosen;
+  if (limit == PointLimit::deletion) {
+    if (newest.last_whole != newest.last_exact && !request.takes_inexact) {
+      return invalid(fmt::format(
+          "the topic was deleted, and the last point that has it, {}, is not exact; add "
+          "--inexact{}",
+          newest.last_whole.point, or_exact(newest)));
+    }
+    chosen.notes.emplace_back("the topic was deleted later, so this is the last point that has it");
+  }
+  TRY(chosen.number, usable_point(request, newest));
+  if (newest.last_whole.point != chosen.number) {
+    chosen.notes.push_back(
+        fmt::format("there is a newer point from {}, which is not exact; --inexact takes it",
+                    time_text(newest.last_whole.time)));
+  }
+  return chosen;
+}
+
+Error explain_rejection(const PlannedTopic& topic, const Rejection& rejection) {
+  if (rejection.rejects_imports) {
+    return invalid("the target must be Cairn 0.4.0 or later; Apache Kafka cannot import offsets")
+        .error();
+  }
+  if (rejection.rejects_tiering) {
+    return invalid(fmt::format("{} was tiered, and this cluster has no tiered storage ({}); add "
+                               "--config remote.storage.enable=false",
+                               topic.target, rejection.message))
+        .error();
+  }
+  return fail(rejection.code, "a topic cannot be created",
+              fmt::format("the topic {} cannot be created ({}: {}); --config and "
+                          "--replication-factor change what is requested",
+                          topic.target, to_string(rejection.code), rejection.message))
+      .error();
+}
+
 Result<RestorePlan> plan_restore(const RestoreRequest& request, const Point& point,
                                  const TargetFacts& target) {
   RestorePlan plan;
   TRY(check_selection(request, point));
   TRY(plan_topics(request, point, target, plan));
+  plan_gaps(request, point, plan);
   plan_offsets(point, plan);
   TRY(leave_out_active_groups(request, target, plan));
   add_notes(request, point, plan);
@@ -301,33 +421,62 @@ Result<> check_additions(const RestoreRequest& request, const RestorePlan& plan,
       some_of(own), some_of(plan.additions)));
 }
 
-Result<> plan_retention(const RestoreRequest& request, RestorePlan& plan,
+Result<> plan_retention(const RestoreRequest& request, const Point& point, RestorePlan& plan,
                         const std::map<std::string, std::int64_t>& oldest, WallTime now) {
-  constexpr std::int64_t day_ms = 86'400'000, default_ms = 7 * day_ms;
-  std::vector<std::string> expired;
+  std::vector<std::string> expired, mostly_expired;
   for (PlannedTopic& topic : plan.topics) {
-    Settings all = topic.settings;
-    all.insert(topic.inherited.begin(), topic.inherited.end());
-    const std::int64_t retention = text::parse_integer(all["retention.ms"]).value_or(default_ms);
-    const bool deletes =
-        !all.contains("cleanup.policy") || all["cleanup.policy"].contains("delete");
+    const std::int64_t retention =
+        retention_of(topic.setting("cleanup.policy"), topic.setting("retention.ms"));
     const auto time = oldest.find(topic.source);
-    if (!deletes || retention < 0 || time == oldest.end() || time->second < 0) continue;
+    if (retention < 0 || time == oldest.end() || time->second < 0) continue;
     const std::int64_t age = to_timestamp(now) - time->second;
     if (age <= retention) continue;
-    expired.push_back(topic.source);
-    if (!request.extends_retention) continue;
+    if (!request.extends_retention) {
+      expired.push_back(topic.source);
+      if (has_lost_much(point, topic.source, time->second, to_timestamp(now) - retention))
+        mostly_expired.push_back(topic.source);
+      continue;
+    }
     // As an inherited key, it is also set on a topic from an interrupted run.
     const std::string longer = fmt::to_string((age / day_ms + 2) * day_ms);
     topic.settings["retention.ms"] = topic.inherited["retention.ms"] = longer;
-    plan.notes.push_back(
-        fmt::format("{}: retention.ms is raised from {} to {}", topic.target, retention, longer));
+    plan.notes.push_back(fmt::format(
+        "{0}: retention.ms is raised from {1} to {2}; undo that with `cairn config set topic {0} "
+        "retention.ms={1}`",
+        topic.target, retention, longer));
   }
-  if (expired.empty() || request.extends_retention || request.allows_expired) return {};
-  return invalid(fmt::format(
-      "records of {} are older than retention.ms, so the brokers would delete them soon after the "
-      "restore; keep them for another day with --extend-retention, or add --allow-expired",
-      some_of(expired)));
+  if (!mostly_expired.empty() && !request.allows_expired) {
+    return invalid(fmt::format(
+        "many records of {} have become older than retention.ms since the point, so the brokers "
+        "would delete them soon after the restore; raise retention.ms with --extend-retention, or "
+        "add --allow-expired",
+        some_of(mostly_expired)));
+  }
+  if (!expired.empty()) {
+    plan.notes.push_back(fmt::format(
+        "records of {} are older than retention.ms, and the brokers will delete them as the source "
+        "would; --extend-retention keeps them",
+        some_of(expired)));
+  }
+  return {};
+}
+
+void note_oversized(RestorePlan& plan, const std::map<TopicPartition, std::int64_t>& sizes) {
+  std::vector<std::string> oversized;
+  for (const PlannedTopic& topic : plan.topics) {
+    const std::string policy = topic.setting("cleanup.policy");
+    const std::int64_t limit = text::parse_integer(topic.setting("retention.bytes")).value_or(-1);
+    if (!policy.contains("compact") || !policy.contains("delete") || limit < 0) continue;
+    const auto first = sizes.lower_bound({topic.target, PartitionIndex(0)});
+    const auto last = sizes.upper_bound({topic.target, PartitionIndex(INT32_MAX)});
+    if (std::any_of(first, last, [&](const auto& row) { return row.second > limit; }))
+      oversized.push_back(topic.target);
+  }
+  if (oversized.empty()) return;
+  plan.notes.push_back(fmt::format(
+      "the copy of {} exceeds retention.bytes until it is compacted; retention waits for that, but "
+      "brokers before Cairn 0.5.0 need --config retention.bytes=-1",
+      some_of(oversized)));
 }
 
 bool is_portable_setting(std::string_view key) {

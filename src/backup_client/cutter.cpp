@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cutter.hpp"
 
+#include <cairn/backup/restore_gaps.hpp>
+
 namespace cairn::backup_client {
 
 using backup::CutStep;
@@ -51,7 +53,8 @@ Task<Result<backup::PointHeader>> Cutter::cut_and_copy() {
         .kind = attempt.flaws.empty() ? backup::PointKind::exact : backup::PointKind::inexact,
         .selection = options_.selection.words(),
         .flaws = std::move(attempt.flaws),
-        .omissions = omissions()};
+        .omissions = omissions(),
+        .lagging = backup::lagging_partitions(recorder_.state(), view_, attempt.ends)};
   }
 }
 

@@ -102,6 +102,13 @@ std::uint64_t RecordRestore::bytes_of(const std::string& source) const {
   return bytes;
 }
 
+backup::PartitionBytes RecordRestore::sizes() const {
+  backup::PartitionBytes sizes;
+  for (const Job& job : jobs_)
+    sizes[job.imported.target] = backup::restored_bytes(job.copy, job.coverage);
+  return sizes;
+}
+
 std::map<std::string, std::int64_t> RecordRestore::oldest() const {
   std::map<std::string, std::int64_t> times;
   for (const Job& job : jobs_) {

@@ -19,6 +19,9 @@ class RecordRestore {
   /// Reads the tables of contents. Fails if records are missing.
   runtime::Task<Result<>> check();
   std::uint64_t bytes_of(const std::string& source) const;
+  /// What each partition will take on a disk.
+  backup::PartitionBytes sizes() const;
+  Importer& importer() { return importer_; }
   /// The lowest timestamp of each source topic.
   std::map<std::string, std::int64_t> oldest() const;
   /// REQUIRES: check() has passed, and the topics are in the client's metadata.

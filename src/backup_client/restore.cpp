@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cairn/backup_client/restore.hpp>
 #include <cairn/base/display.hpp>
+#include <cairn/base/required.hpp>
+#include <cairn/config/describe.hpp>
 #include <cairn/config/topic_config.hpp>
 #include <cairn/protocol/messages/incremental_alter_configs.hpp>
 
@@ -13,13 +15,6 @@ using backup::PlannedTopic;
 using runtime::Task;
 
 namespace {
-
-std::string or_exact(const backup::PointHeader& header) {
-  const backup::LastSeen& exact = header.last_exact;
-  if (exact.point == 0) return "";
-  return fmt::format(", or take the exact one of {} with --point {}", backup::time_text(exact.time),
-                     exact.point);
-}
 
 class Restore {
  public:
@@ -38,9 +33,11 @@ class Restore {
     CO_TRY(co_await records.check());
     for (const PlannedTopic& topic : plan().topics)
       result_.bytes[topic.source] = records.bytes_of(topic.source);
-    CO_TRY(backup::plan_retention(request(), plan(), records.oldest(),
+    CO_TRY(backup::plan_retention(request(), result_.point, plan(), records.oldest(),
                                   repository_.shard().clock().wall()));
     CO_TRY(co_await create_topics(client::Admin::Effect::validate_only));
+    SpaceWatch space(target_, request(), plan());
+    CO_TRY(co_await plan_space(space, records.sizes(), facts.brokers));
     CO_TRY(co_await plan_additions());
     CO_TRY(backup::check_additions(request(), plan(), facts));
     if (options_.on_planned) options_.on_planned(result_);
@@ -48,7 +45,14 @@ class Restore {
     result_.has_incomplete_topics = !plan().topics.empty();
     CO_TRY(co_await create_topics(client::Admin::Effect::real));
     CO_TRY(co_await await_topics());
+    CO_TRY(co_await restore_inherited());
+    records.importer().watch(space);
     CO_TRY(co_await records.run(request().advance, options_.on_progress));
+    if (records.importer().has_dropped_markers()) {
+      plan().notes.emplace_back(
+          "a broker before Cairn 0.5.0 has rejected the transaction markers, so the position of a "
+          "librdkafka consumer stays below the log end until a record is produced");
+    }
     CO_TRY(co_await restore_settings());
     CO_TRY(co_await end_imports());
     result_.has_incomplete_topics = false;
@@ -92,80 +96,63 @@ class Restore {
   }
 
   Task<Result<>> choose_point(const backup::TargetFacts& facts) {
-    std::optional<std::uint64_t> number = request().point;
+    std::set<std::uint64_t> kept;
+    for (const auto& row : repository_.points()) kept.insert(row.first);
+    CO_TRY(std::optional<std::uint64_t> number,
+           backup::fixed_point(request(), facts, repository_.history_name(), kept));
     if (!number) {
-      number = backup::resumed_point(request(), facts, repository_.history_name());
-      if (!number) co_return co_await choose_by_time();
+      CO_TRY(const std::uint64_t newest, co_await newest_in_time());
+      CO_TRY(number, co_await usable_up_to(newest));
     }
-    if (!repository_.points().contains(*number)) {
-      co_return invalid(fmt::format(
-          "the backup has no point {}{}; `cairn backup list --points` shows those that it has",
-          *number,
-          request().point ? "" : ", from which an incomplete topic came; delete that topic"));
-    }
-    CO_TRY(result_.point, co_await repository_.load(*number));
-    const backup::PointKind kind = result_.point.header.kind;
-    if (kind == backup::PointKind::exact || request().takes_inexact || !request().point)
-      co_return Result<>();
-    co_return invalid(fmt::format(
-        "point {} is {}, so transactions may be torn and partitions may be behind; add --inexact "
-        "to restore it{}",
-        *number, to_string(kind), or_exact(result_.point.header)));
+    CO_TRY(result_.point, co_await repository_.load(required(number)));
+    co_return backup::check_fixed_point(request(), result_.point.header);
   }
 
-  Task<Result<>> choose_by_time() {
-    std::uint64_t newest = repository_.points().rbegin()->first;
-    if (const std::optional<std::int64_t> time = request().at) {
-      const std::uint64_t last = newest;
-      CO_TRY(newest, co_await repository_.point_at(*time));
-      const Result<backup::StoredPoint> next = co_await repository_.read_point(newest + 1);
-      if (!next && !is_damage(next.error())) co_return std::unexpected(next.error());
-      if (!next && newest != last) {
-        plan().notes.push_back(fmt::format(
-            "point {} may be closer to that time, but it is pruned or damaged", newest + 1));
-      }
+  Task<Result<std::uint64_t>> newest_in_time() {
+    const std::uint64_t last = repository_.points().rbegin()->first;
+    const std::optional<std::int64_t> time = request().at;
+    if (!time) co_return last;
+    CO_TRY(const std::uint64_t newest, co_await repository_.point_at(*time));
+    const Result<backup::StoredPoint> next = co_await repository_.read_point(newest + 1);
+    if (!next && !is_damage(next.error())) co_return std::unexpected(next.error());
+    if (!next && newest != last) {
+      plan().notes.push_back(fmt::format(
+          "point {} may be closer to that time, but it is pruned or damaged", newest + 1));
     }
-    CO_TRY(const backup::StoredPoint limit, co_await read_kept(newest));
+    co_return newest;
+  }
+
+  Task<Result<std::uint64_t>> usable_up_to(std::uint64_t newest) {
+    CO_TRY(backup::StoredPoint limit, co_await read_kept(newest));
     // Only the newest point knows of every deletion.
+    std::optional<std::uint64_t> last;
     const std::uint64_t whole = limit.header.last_whole.point;
     if (request().selection.included.size() == 1 && repository_.points().contains(whole)) {
       CO_TRY(const backup::Point point, co_await repository_.load(whole));
-      CO_TRY(const auto last,
+      CO_TRY(last,
              backup::point_before_deletion(request(), point, repository_.points().begin()->first));
-      if (last) co_return co_await load_before_deletion(*last);
     }
-    co_return co_await load_usable(newest);
-  }
-
-  Task<Result<>> load_before_deletion(std::uint64_t last) {
-    CO_TRY(const backup::StoredPoint limit, co_await read_kept(last));
-    if (limit.header.last_whole != limit.header.last_exact && !request().takes_inexact) {
-      co_return invalid(
-          fmt::format("the topic was deleted, and the last point that has it, {}, is not exact; "
-                      "add --inexact{}",
-                      limit.header.last_whole.point, or_exact(limit.header)));
+    if (last) {
+      CO_TRY(limit, co_await read_kept(*last));
     }
-    plan().notes.emplace_back("the topic was deleted later, so this is the last point that has it");
-    co_return co_await load_usable(last);
-  }
-
-  Task<Result<>> load_usable(std::uint64_t newest) {
-    CO_TRY(const backup::StoredPoint limit, co_await read_kept(newest));
-    CO_TRY(const std::uint64_t number, backup::usable_point(request(), limit.header));
-    if (const backup::LastSeen& whole = limit.header.last_whole; whole.point != number) {
-      plan().notes.push_back(
-          fmt::format("there is a newer point from {}, which is not exact; --inexact takes it",
-                      backup::time_text(whole.time)));
-    }
-    CO_TRY(co_await read_kept(number));
-    CO_TRY(result_.point, co_await repository_.load(number));
-    co_return Result<>();
+    const auto kind = last ? backup::PointLimit::deletion : backup::PointLimit::time;
+    CO_TRY(const backup::ChosenPoint chosen, backup::choose_point(request(), limit.header, kind));
+    plan().notes.insert(plan().notes.end(), chosen.notes.begin(), chosen.notes.end());
+    CO_TRY(co_await read_kept(chosen.number));
+    co_return chosen.number;
   }
 
   Task<Result<backup::StoredPoint>> read_kept(std::uint64_t number) {
     if (number >= repository_.points().begin()->first)
       co_return co_await repository_.read_point(number);
     co_return invalid(fmt::format("the restore needs point {}, which was pruned", number));
+  }
+
+  Task<Result<>> plan_space(SpaceWatch& watch, backup::PartitionBytes sizes, int brokers) {
+    CO_TRY(co_await target_.cluster().refresh(target_.cluster().api_deadline()));
+    const backup::TargetSpace space = co_await watch.read();
+    backup::note_oversized(plan(), sizes);
+    co_return backup::plan_space(request(), plan(), sizes, space, brokers);
   }
 
   Task<Result<>> create_topics(client::Admin::Effect effect) {
@@ -186,29 +173,36 @@ class Restore {
       if (some.empty()) break;
       CO_TRY(const auto answers, co_await target_.admin.create_topics(std::move(some), effect));
       for (const client::Answered& answer : answers) {
-        CO_TRY(creation_outcome(answer, effect));
+        // A repeated request finds its own topic. The import mark tells that from another one.
+        const bool is_repeated = answer.error == ErrorCode::topic_already_exists &&
+                                 effect == client::Admin::Effect::real;
+        if (answer.error != ErrorCode::none && !is_repeated) co_return co_await explain(answer);
       }
     }
     co_return Result<>();
   }
 
-  /// A repeated request finds its own topic. The import tells that from another one.
-  static Result<> creation_outcome(const client::Answered& answer, client::Admin::Effect effect) {
-    if (answer.error == ErrorCode::none) return {};
-    if (answer.error == ErrorCode::topic_already_exists && effect == client::Admin::Effect::real)
-      return {};
-    if (answer.message.contains(config::import_key))
-      return invalid("the target must be Cairn 0.4.0 or later; Apache Kafka cannot import offsets");
-    if (answer.message.contains("Tiered Storage")) {
-      return invalid(
-          fmt::format("{} was tiered, and this cluster has no tiered storage; add "
-                      "--config remote.storage.enable=false",
-                      answer.name));
+  Task<Result<>> explain(client::Answered answer) {
+    const auto found = std::ranges::find(plan().topics, answer.name, &PlannedTopic::target);
+    const PlannedTopic topic =
+        found == plan().topics.end() ? PlannedTopic{.target = answer.name} : *found;
+    backup::Rejection rejection{answer.error, std::move(answer.message)};
+    if (rejection.code == ErrorCode::invalid_config) {
+      rejection.rejects_imports = co_await rejects_alone(topic, config::import_key);
+      rejection.rejects_tiering = co_await rejects_alone(topic, "remote.storage.enable");
     }
-    return fail(answer.error, "a topic cannot be created",
-                fmt::format("the topic {} cannot be created ({}: {}); --config and "
-                            "--replication-factor change what is requested",
-                            answer.name, to_string(answer.error), answer.message));
+    co_return std::unexpected(backup::explain_rejection(topic, rejection));
+  }
+
+  /// Whether the target rejects the topic's value of this key without the other settings.
+  Task<bool> rejects_alone(const PlannedTopic& topic, std::string_view key) {
+    const auto setting = topic.settings.find(std::string(key));
+    if (setting == topic.settings.end()) co_return false;
+    std::vector<client::NewTopic> probe(1, {topic.target, 1, topic.replication_factor, {}, {}});
+    probe.front().configs.insert(*setting);
+    const auto answers = co_await target_.admin.create_topics(std::move(probe),
+                                                              client::Admin::Effect::validate_only);
+    co_return answers && !answers->empty() && answers->front().error == ErrorCode::invalid_config;
   }
 
   /// Each topic must carry this restore's mark, or it is another's that was created meanwhile.
@@ -246,22 +240,27 @@ class Restore {
     co_return Result<>();
   }
 
+  /// The brokers need a topic's cleanup policy during its import. Cluster-wide settings come first,
+  /// because they change the target's defaults.
+  Task<Result<>> restore_inherited() {
+    SettingsRestore settings(target_, result_.point.state, plan(), client::Admin::Effect::real);
+    if (request().is_of_whole_cluster()) {
+      CO_TRY(co_await settings.restore_configs());
+    }
+    co_return co_await settings.restore_inherited();
+  }
+
   /// Quotas and ACLs come last, because they may apply to this user.
   Task<Result<>> restore_settings() {
     SettingsRestore settings(target_, result_.point.state, plan(), client::Admin::Effect::real);
-    const bool is_whole = request().is_of_whole_cluster();
-    if (is_whole) {
-      CO_TRY(co_await settings.restore_configs());
-    }
-    CO_TRY(co_await settings.restore_inherited());
     CO_TRY(co_await settings.restore_groups(request()));
-    if (!is_whole) co_return Result<>();
+    if (!request().is_of_whole_cluster()) co_return Result<>();
     co_return co_await settings.restore_access();
   }
 
   /// In one request, so that applications find all topics complete at once.
   Task<Result<>> end_imports() {
-    constexpr std::int8_t remove = 1;
+    constexpr std::int8_t remove = std::to_underlying(config::AlterOperation::remove);
     constexpr std::size_t most_per_request = 10'000;
     std::set<std::string> left;
     for (const PlannedTopic& topic : plan().topics) left.insert(topic.target);

@@ -90,10 +90,13 @@ Task<Result<>> SettingsRestore::restore_configs() {
 
 Task<Result<>> SettingsRestore::restore_inherited() {
   std::vector<std::string> names;
-  for (const backup::PlannedTopic& topic : plan_.topics) names.push_back(topic.target);
-  if (names.empty()) co_return Result<>();
-  std::vector<std::string> keys(std::begin(backup::inherited_keys),
-                                std::end(backup::inherited_keys));
+  std::set<std::string> inherited;
+  for (const backup::PlannedTopic& topic : plan_.topics) {
+    names.push_back(topic.target);
+    for (const auto& [key, value] : topic.inherited) inherited.insert(key);
+  }
+  if (inherited.empty()) co_return Result<>();
+  std::vector<std::string> keys(inherited.begin(), inherited.end());
   CO_TRY(const auto present,
          co_await target_.admin.describe_topic_configs(std::move(names), std::move(keys)));
   std::map<std::string, std::vector<std::string>> topics_by_change;

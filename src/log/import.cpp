@@ -1,16 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
+#include <cairn/base/mutant.hpp>
 #include <cairn/log/import.hpp>
-#include <cairn/record/batch.hpp>
+#include <cairn/record/control.hpp>
 
 namespace cairn::log {
 namespace {
 
+bool is_commit_marker(const record::BatchView& batch) {
+  if (batch.is_compressed() || batch.record_count() != 1 || batch.last_offset_delta() != 0)
+    return false;
+  const auto marker = record::parse_marker_batch(batch);
+  return marker && marker->type == record::ControlType::commit;
+}
+
 bool is_plain(const record::BatchView& batch) {
   const std::int64_t base = batch.base_offset().value();
-  return !batch.has_producer() && !batch.is_transactional() && !batch.is_control() &&
-         batch.codec() && base >= 0 && base < INT64_MAX - 2 * most_imported_offsets &&
-         batch.last_offset_delta() >= 0 && batch.record_count() >= 0 &&
-         batch.record_count() - 1 <= batch.last_offset_delta();
+  return !batch.has_producer() && !batch.is_transactional() &&
+         (!batch.is_control() || is_commit_marker(batch)) && batch.codec() && base >= 0 &&
+         base < INT64_MAX - 2 * most_imported_offsets && batch.last_offset_delta() >= 0 &&
+         batch.record_count() >= 0 && batch.record_count() - 1 <= batch.last_offset_delta();
 }
 
 }  // namespace
@@ -36,6 +46,42 @@ Result<std::size_t> first_to_import(BytesView batches, Offset log_end) {
   if (stored < batches.size() && first_new != log_end)
     return fail(ErrorCode::offset_out_of_range, "the batches do not begin at the log end offset");
   return stored;
+}
+
+std::vector<std::size_t> import_parts(BytesView batches, ActiveSegment active,
+                                      const RollLimits& limits, bool is_compacted) {
+  std::vector<std::size_t> parts;
+  std::size_t part_begin = 0, step_begin = 0;
+  std::optional<std::int64_t> first_timestamp;
+  std::int64_t max_timestamp = no_timestamp;
+  for (record::BatchIterator all(batches); const auto batch = all.next();) {
+    if (!first_timestamp) first_timestamp = batch->max_timestamp();
+    max_timestamp = std::max(max_timestamp, batch->max_timestamp());
+    // An empty batch has the time of the next one, so it must be in the same segment.
+    if (batch->record_count() == 0 && all.position() < batches.size()) continue;
+    const Incoming step{.bytes = static_cast<std::int64_t>(all.position() - step_begin),
+                        .max_timestamp = std::exchange(max_timestamp, no_timestamp),
+                        .max_offset = active.base_offset};
+    if (should_roll(active, step, limits, active.created_ms) != RollReason::none) {
+      if (step_begin > part_begin) parts.push_back(step_begin - part_begin);
+      part_begin = step_begin;
+      active.size = 0;
+    }
+    if (active.size == 0) active.first_timestamp = first_timestamp;
+    active.size += step.bytes;
+    step_begin = all.position();
+    first_timestamp.reset();
+  }
+  if (is_compacted && part_begin > 0) parts.assign(1, part_begin);
+  parts.push_back(batches.size() - part_begin);
+  return parts;
+}
+
+bool awaits_first_cleaning(std::optional<Offset> clean_point, const CleaningPolicy& policy,
+                           std::int64_t oldest_ms, std::int64_t now_ms) {
+  const bool is_cleanable = policy.compact && policy.min_dirty_ratio < 1 &&
+                            (policy.min_lag_ms <= 0 || oldest_ms <= now_ms - policy.min_lag_ms);
+  return clean_point == imported_clean_point && is_cleanable && !MUTANT("RST1");
 }
 
 }  // namespace cairn::log

@@ -43,10 +43,18 @@ tiering::RemoteUsage RemoteUpkeep::backlog() const {
   return backlog;
 }
 
+/// An import waits for the space that a round frees, so its rounds follow each other closely.
 runtime::Task<> RemoteUpkeep::run(std::shared_ptr<Partition> held) {
+  runtime::Clock& clock = logs_.shard().clock();
+  const Duration pause =
+      std::min<Duration>(logs_.limits().task_interval, std::chrono::milliseconds(500));
   do {
     is_due_again_ = false;
-    if (held->check_replica()) co_await round();
+    if (!held->check_replica()) break;
+    co_await round();
+    const bool is_import = held->options().is_importing && held->options().tiering.copies();
+    if (is_import && !is_due_again_ && !failure_.is_current(clock.wall()))
+      is_due_again_ = co_await clock.sleep_for(pause);
   } while (is_due_again_ && !logs_.tasks().stopping());
   is_running_ = false;
 }
@@ -232,6 +240,7 @@ runtime::Task<Result<std::optional<storage::LocalSegment>>> RemoteUpkeep::due_se
   const auto found =
       std::ranges::upper_bound(segments, first_to_upload(), {}, &storage::LocalSegment::next);
   if (segments.end() - found < 2 || found->next > log.last_stable()) co_return std::nullopt;
+  if (log.options().is_importing) co_return *found;  // remote.copy.lag.* would keep it on the disk
   std::int64_t bytes_after = 0;
   for (auto later = found + 1; later != segments.end(); ++later) bytes_after += later->size;
   CO_TRY(const std::int64_t timestamp, co_await tiers.max_timestamp(found->base));

@@ -37,9 +37,9 @@ struct Topic {
 };
 
 /// Topic keys whose broker defaults decide which records a topic keeps and accepts.
-inline constexpr const char* inherited_keys[] = {"cleanup.policy", "max.message.bytes",
-                                                 "message.timestamp.type", "retention.bytes",
-                                                 "retention.ms"};
+inline constexpr const char* inherited_keys[] = {"cleanup.policy",        "max.message.bytes",
+                                                 "min.compaction.lag.ms", "message.timestamp.type",
+                                                 "retention.bytes",       "retention.ms"};
 
 /// How far a partition has been read. Times are in ms since 1970.
 struct Copy {

@@ -3,9 +3,13 @@
 // repeated request appends nothing twice. Pure.
 #pragma once
 
+#include <vector>
+
 #include <cairn/base/bytes.hpp>
 #include <cairn/base/ids.hpp>
 #include <cairn/base/result.hpp>
+#include <cairn/log/cleaning.hpp>
+#include <cairn/log/rules.hpp>
 
 namespace cairn::log {
 
@@ -13,8 +17,24 @@ namespace cairn::log {
 inline constexpr std::int64_t most_imported_offsets = INT32_MAX;
 
 /// The position in `batches` of the one that begins at the log end; their size if the log has all.
-/// invalid_record: a batch has a producer, is a control batch, or does not follow the previous one.
+/// invalid_record: a batch has a producer, does not follow the previous one, or is a control batch
+/// other than a commit marker.
 /// offset_out_of_range: they would leave a gap, or one contains the log end.
 Result<std::size_t> first_to_import(BytesView batches, Offset log_end);
+
+/// The sizes of the appends into which a leader divides imported batches, so that its segments roll
+/// where they did on the source. A compacted log gets only the last of those rolls, because the
+/// source's cleaner has merged the earlier segments. REQUIRES: first_to_import() accepts them.
+std::vector<std::size_t> import_parts(BytesView batches, ActiveSegment active,
+                                      const RollLimits& limits, bool is_compacted);
+
+/// The clean point of a compacted log from its import until its first cleaning.
+inline constexpr Offset imported_clean_point{0};
+
+/// Whether retention must wait for the cleaner. An imported log has overwritten records that the
+/// source had removed, so its size and the ages of its segments are not yet the source's.
+/// `oldest_ms` is the largest timestamp of its first segment.
+bool awaits_first_cleaning(std::optional<Offset> clean_point, const CleaningPolicy& policy,
+                           std::int64_t oldest_ms, std::int64_t now_ms);
 
 }  // namespace cairn::log

@@ -166,6 +166,8 @@ void add_restore(CLI::App& app, Program& program) {
                     "Raise retention.ms on the topics whose restored records it would delete");
   command->add_flag("--allow-expired", request.allows_expired,
                     "Go on although retention will delete restored records");
+  command->add_flag("--skip-space-check", request.skips_space_check,
+                    "Begin although the estimated size exceeds the brokers' free space");
   command->add_flag("--skip-existing", request.skips_existing, "Leave out topics that exist");
   command->add_flag(
       "--add-settings", request.changes_used_cluster,

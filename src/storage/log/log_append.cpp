@@ -43,25 +43,35 @@ runtime::Task<Result<>> remember_gaps(LogFiles& files, DirectoryHealth& health) 
   co_return Result<>();
 }
 
+/// Each replica saves the mark by which retention waits for the cleaner, also after a restart. A
+/// log of one segment has nothing that the source had cleaned.
+runtime::Task<Result<>> mark_if_imported(PartitionLog& log) {
+  const bool is_due = log.options().rules.compacted && log.segment_count() > 1;
+  if (!is_due || log.clean_point()) co_return Result<>();
+  log.set_clean_point(log::imported_clean_point);
+  if (!log.health().save_clean_points) co_return Result<>();
+  const Result<> saved = co_await log.health().save_clean_points();
+  if (!saved && !runtime::is_no_space(saved.error())) co_return saved;
+  co_return Result<>();
+}
+
+log::ActiveSegment roll_state_of(const Segment& segment) {
+  return {.base_offset = segment.base_offset,
+          .size = static_cast<std::int64_t>(segment.size),
+          .created_ms = segment.created_ms,
+          .first_timestamp = segment.first_timestamp,
+          .jitter_ms = segment.jitter_ms};
+}
+
 }  // namespace
 
 // ---- validation, before the turn ----
 
 runtime::Task<Result<Appended>> PartitionLog::append_as_leader(LeaderAppend append) {
-  PendingAppend pending(append);
   CO_TRY(usable());
-  if (append.is_import) {
-    CO_TRY(const std::size_t stored, log::first_to_import(append.batches, log_end_));
-    if (stored == append.batches.size()) {
-      co_return Appended{.first_offset = log_end_,
-                         .last_offset = log_end_ - 1,
-                         .log_start = earliest(),
-                         .duplicate = true};
-    }
-    pending.bytes = append.batches.subspan(stored);
-    pending.first = log_end_;
-    CO_TRY(pending.measure());
-  } else if (append.admission.origin == record::Origin::client) {
+  if (append.is_import) co_return co_await PendingAppend::import_into(*this, append);
+  PendingAppend pending(append);
+  if (append.admission.origin == record::Origin::client) {
     record::ProduceRules rules = options().rules;
     rules.produce_version = append.produce_version;
     set_time_of_append(rules, environment_);
@@ -87,6 +97,29 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_leader(LeaderAppend appe
     CO_TRY(pending.measure());
   }
   co_return co_await enqueue(pending);
+}
+
+runtime::Task<Result<Appended>> PartitionLog::PendingAppend::import_into(PartitionLog& log,
+                                                                         LeaderAppend append) {
+  CO_TRY(const std::size_t stored, log::first_to_import(append.batches, log.log_end_));
+  Appended appended{.first_offset = log.log_end_,
+                    .last_offset = log.log_end_ - 1,
+                    .log_start = log.earliest(),
+                    .duplicate = true};
+  MutableBytes rest = append.batches.subspan(stored);
+  const std::vector<std::size_t> parts = log::import_parts(
+      rest, roll_state_of(log.active()), log.options().roll, log.options().rules.compacted);
+  for (const std::size_t size : parts) {
+    if (size == 0) break;
+    PendingAppend part(append);
+    part.bytes = rest.first(size);
+    part.first = appended.last_offset + 1;
+    CO_TRY(part.measure());
+    CO_TRY(appended, co_await log.enqueue(part));
+    rest = rest.subspan(size);
+  }
+  CO_TRY(co_await mark_if_imported(log));
+  co_return appended;
 }
 
 runtime::Task<std::vector<Result<Appended>>> PartitionLog::append_together(
@@ -140,6 +173,9 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batch
     CO_TRY(co_await remember_gaps(files_, *health_));
   }
   Result<Appended> appended = co_await enqueue(pending);
+  if (appended && options().is_importing) {
+    CO_TRY(co_await mark_if_imported(*this));
+  }
   if (!appended || end == batches.size()) co_return appended;
   co_return co_await append_as_follower(batches.subspan(end));
 }
@@ -225,11 +261,8 @@ runtime::Task<> PartitionLog::write_pending(std::span<PendingAppend* const> pend
 
 log::RollReason PartitionLog::roll_due(const PendingAppend& append, const Run& run) const {
   const Segment& segment = active();
-  log::ActiveSegment state{.base_offset = segment.base_offset,
-                           .size = static_cast<std::int64_t>(segment.size + run.bytes),
-                           .created_ms = segment.created_ms,
-                           .first_timestamp = segment.first_timestamp,
-                           .jitter_ms = segment.jitter_ms};
+  log::ActiveSegment state = roll_state_of(segment);
+  state.size += static_cast<std::int64_t>(run.bytes);
   if (const SegmentIndexes* indexes = segment.indexes_in_memory()) {
     state.offset_index_entries = indexes->offsets.entries();
     state.time_index_entries = indexes->times.entries();

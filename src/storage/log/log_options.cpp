@@ -67,7 +67,9 @@ LogOptions log_options(const config::TopicConfig& topic,
   options.is_importing = topic.is_importing;
   options.preallocate = topic.preallocate;
   options.index_interval_bytes = static_cast<std::uint32_t>(topic.index_interval_bytes);
-  options.file_delete_delay = topic.file_delete_delay;
+  // No consumer reads during an import, which may be waiting for the space.
+  options.file_delete_delay =
+      topic.is_importing ? std::chrono::milliseconds(0) : topic.file_delete_delay;
   options.rules.max_message_bytes = static_cast<std::size_t>(topic.max_message_bytes);
   options.rules.max_decompressed_record = topic.max_decompressed_message_bytes;
   options.rules.segment_bytes = static_cast<std::size_t>(topic.segment_bytes);

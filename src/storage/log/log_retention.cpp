@@ -5,6 +5,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/log/import.hpp>
 #include <cairn/storage/log_tiers.hpp>
 #include <cairn/storage/partition_log.hpp>
 
@@ -78,18 +79,39 @@ LogFiles::Segments unchecked_segments(const PartitionLog& log, const log::Retent
   return unchecked;
 }
 
+/// An import may be larger than the disk, so it keeps no uploaded segment.
+log::RetentionLimits retention_limits_of(const LogOptions& options) {
+  const config::TopicTiering& tiering = options.tiering;
+  if (!tiering.copies()) return options.retention;
+  if (options.is_importing) return {.retention_ms = -1, .retention_bytes = 1};
+  return {tiering.local_retention_ms, tiering.local_retention_bytes};
+}
+
+runtime::Task<Result<bool>> waits_for_cleaner(const PartitionLog& log, std::int64_t now_ms) {
+  const log::CleaningPolicy policy = log.options().cleaning;
+  if (log.clean_point() != log::imported_clean_point) co_return false;
+  const LogFiles::Segments& segments = log.files().segments();
+  const std::size_t first = log.files().index_of(log.log_start());
+  if (first + 1 == segments.size()) co_return false;
+  std::int64_t oldest_ms = no_timestamp;
+  if (policy.needs_largest_timestamps() && segments[first]->size > 0) {
+    CO_TRY(oldest_ms, co_await segments[first]->age_timestamp(log.files().directory()));
+  }
+  co_return log::awaits_first_cleaning(log.clean_point(), policy, oldest_ms, now_ms);
+}
+
 runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log) {
   constexpr std::int64_t unread = INT64_MAX;
+  CO_TRY(const bool waits, co_await waits_for_cleaner(log, log.environment().retention_time_ms()));
   const config::TopicTiering tiering = log.options().tiering;
-  const log::RetentionLimits limits =
-      tiering.copies()
-          ? log::RetentionLimits{tiering.local_retention_ms, tiering.local_retention_bytes}
-          : log.options().retention;
+  const log::RetentionLimits limits = retention_limits_of(log.options());
   const std::int64_t now_ms = log.environment().retention_time_ms();
   // Without uploads, a deletion moves the partition's start, so older remote records expire first.
   const bool has_older_remote = tiering.is_enabled && tiering.is_copy_disabled &&
                                 log.earliest() < log.log_start() && !MUTANT("X10");
-  const bool by_policy = log.options().deletes_by_policy && !has_older_remote;
+  const bool unloads_import = log.options().is_importing && tiering.copies();
+  const bool by_policy =
+      unloads_import || (log.options().deletes_by_policy && !has_older_remote && !waits);
   std::vector<log::SegmentAge> ages;
   for (const auto& segment : log.files().segments()) {
     const std::uint64_t doubtful = std::min(segment->damage.doubtful_bytes, segment->size);

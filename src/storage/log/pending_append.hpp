@@ -36,6 +36,9 @@ struct PartitionLog::PendingAppend {
   bool done = false;
   runtime::Waiter* waiter = nullptr;  // null: its caller waits for a later one
 
+  /// Appends the new batches of an import, with one append for each segment that they reach.
+  static runtime::Task<Result<Appended>> import_into(PartitionLog& log, LeaderAppend append);
+
   BytesView view() const { return kind == Kind::leader ? BytesView(bytes) : follower_bytes; }
   /// Of batches that this node has built: their offsets and their largest timestamp.
   Result<> measure() {

@@ -149,7 +149,7 @@ def test_expired_records_and_the_sources_defaults_are_not_lost(cli, backup, targ
     backup.once()
     assert "retention.ms=-1 was the source's default" in target("restore", backup.url, "-t", "forever")
     target("topic", "delete", "forever")
-    assert "--extend-retention" in refusal(target, "restore", backup.url, "-t", "*")
+    assert "--extend-retention" in target("restore", backup.url, "-t", "*", "--dry-run")
     assert "delete the state.dir" in target("restore", backup.url, "-t", "*", "--extend-retention")
     assert "2764800000" in target("config", "get", "topic", "short-changelog")
     assert "2764800000" not in target("config", "get", "topic", "forever")

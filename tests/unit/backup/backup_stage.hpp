@@ -105,7 +105,7 @@ class Backup : public testing::Test {
     for (const PlainLog::Chunk& chunk : plain.chunks()) {
       EXPECT_EQ(log::first_to_import(chunk.batches, log_end), 0U);
       for (record::BatchIterator all(chunk.batches); const auto batch = all.next();) {
-        EXPECT_TRUE(record::for_each_record(*batch, {}, add));
+        EXPECT_TRUE(batch->is_control() || record::for_each_record(*batch, {}, add));
         log_end = batch->next_offset();
       }
     }

@@ -85,7 +85,7 @@ TEST(RestorePlan, stops_before_retention_would_delete_records) {
   const Point point = point_with_orders();
   const auto check = [&](const RestoreRequest& request, std::int64_t now) {
     RestorePlan plan = plan_restore(request, point, {}).value();
-    return refusal_of(plan_retention(request, plan, {{"orders", 0}}, from_timestamp(now)));
+    return refusal_of(plan_retention(request, point, plan, {{"orders", 0}}, from_timestamp(now)));
   };
   EXPECT_EQ(check({}, 1'000), "");
   EXPECT_THAT(check({}, 1'001), HasSubstr("--extend-retention"));
