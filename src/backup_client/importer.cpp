@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "importer.hpp"
 
+#include <ranges>
+
 #include <cairn/base/assert.hpp>
 #include <cairn/protocol/backup_tags.hpp>
 
@@ -18,6 +20,17 @@ constexpr std::size_t pipelined_imports = 16, pipelined_import_bytes = std::size
 
 bool may_pass(ErrorCode code) {
   return is_retriable(code) || code == ErrorCode::broker_not_available;
+}
+
+/// A broker of 0.4.0 takes its log directory offline if it rolls a segment without timestamps that
+/// is not flushed yet. So no chunk is sent behind one that may be such a segment.
+bool may_send(const ImportedPartition& partition, std::size_t depth) {
+  const auto& chunks = partition.unacknowledged;
+  if (depth >= chunks.size()) return false;
+  return std::ranges::all_of(chunks | std::views::take(depth), [](const auto& chunk) {
+    const auto first = record::BatchIterator(chunk.batches.view()).next();
+    return first && first->max_timestamp() >= 0;
+  });
 }
 
 /// Returns whether it had any.
@@ -112,7 +125,7 @@ std::vector<Importer::Request> Importer::requests_for(
   for (std::size_t depth = 0; depth < pipelined_imports; ++depth) {
     bool begins_request = true;
     for (ImportedPartition* partition : partitions) {
-      if (depth >= partition->unacknowledged.size()) continue;
+      if (!may_send(*partition, depth)) continue;
       const protocol::Records& batches = partition->unacknowledged[depth].batches;
       if (!batches.empty() && (allowance_ <= 0 || all_bytes >= pipelined_import_bytes)) continue;
       if (std::exchange(begins_request, false) || bytes >= largest_import ||

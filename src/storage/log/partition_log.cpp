@@ -323,7 +323,8 @@ runtime::Task<Result<>> PartitionLog::roll_active(Offset base) {
   const std::shared_ptr<Segment> fresh = files_.fresh_segment(base);
   // The indexes are flushed with the batches, or, if those are flushed already, now: below the
   // recovery point nobody builds them anew, and a time index cut short makes a segment look older.
-  const bool last_chance = flushed() >= base;
+  // Without timestamps they may have no entry, and then only a synced spill creates their files.
+  const bool last_chance = flushed() >= base || old->max_timestamp.timestamp == no_timestamp;
   Result<> made = co_await old->spill(files_.directory(),
                                       last_chance ? Durability::synced : Durability::written);
   if (made) made = co_await old->trim(files_.directory());
