@@ -32,8 +32,6 @@ std::vector<std::string> with_remedy(const NeededRetentions& needed, std::string
                       problem, longest)};
 }
 
-bool is_doubtful(const Copy& copy) { return copy.needed_retention != 0 && copy.start < copy.end; }
-
 bool is_of_compacted_topic(const State& state, const TopicPartition& partition) {
   const auto topic = state.topics.find(partition.topic);
   return topic != state.topics.end() && is_compacted(topic->second).value_or(false);
@@ -44,7 +42,7 @@ bool is_of_compacted_topic(const State& state, const TopicPartition& partition) 
 std::vector<std::string> Recorder::doubtful_copies() const {
   NeededRetentions needed;
   for (const auto& [partition, copy] : state_.copies) {
-    if (is_doubtful(copy)) needed[partition] = copy.needed_retention;
+    if (copy.may_lack_tombstones()) needed[partition] = copy.needed_retention;
   }
   return with_remedy(needed,
                      "the copy took longer than tombstones are kept, so deleted keys may return "
@@ -54,7 +52,7 @@ std::vector<std::string> Recorder::doubtful_copies() const {
 std::vector<std::string> Recorder::abandoned_renewals() const {
   NeededRetentions needed;
   for (const auto& [partition, attempts] : attempts_) {
-    if (attempts.slow_passes > 1 && !is_doubtful(state_.copies.at(partition)))
+    if (attempts.slow_passes > 1 && !state_.copies.at(partition).may_lack_tombstones())
       needed[partition] = attempts.needed_retention;
   }
   return with_remedy(needed, "a new copy takes longer than tombstones are kept");
@@ -80,7 +78,7 @@ void Recorder::begin_renewals(WallTime old_before, const LogSizes& sizes, WallTi
         is_oversized(copy, size == sizes.end() ? std::nullopt : std::optional(size->second));
     const bool is_due = is_of_compacted_topic(state_, partition) &&
                         (is_large || copy.begun < to_timestamp(old_before));
-    if (!is_due && !is_doubtful(copy)) continue;
+    if (!is_due && !copy.may_lack_tombstones()) continue;
     Attempts& attempts = attempts_[partition];
     const bool is_remedied = attempts.needed_retention != 0 &&
                              tombstone_retention(topic->second) >= attempts.needed_retention;
@@ -121,7 +119,7 @@ Result<CopyStep> Recorder::take_renewal(const TopicPartition& partition, const F
     return CopyStep::done;
   }
   if (taken.has_gap && fresh.start < fresh.end) {
-    const std::int64_t assumed_ms = is_doubtful(*old) ? assumed_retention_ms : 0;
+    const std::int64_t assumed_ms = old->may_lack_tombstones() ? assumed_retention_ms : 0;
     fresh.needed_retention =
         std::max(fresh.needed_retention, needed_retention(partition.topic, fresh, assumed_ms, now));
   }
@@ -137,7 +135,7 @@ CopyStep Recorder::end_renewal(const TopicPartition& partition, WallTime now) {
   Copy fresh = state_.renewals.at(partition);
   ASSERT(fresh.end >= old.end, "a renewal ends when it has caught up");
   Attempts& attempts = attempts_[partition];
-  if (attempts.slow_passes == 0 && is_doubtful(old) && old.bytes) {
+  if (attempts.slow_passes == 0 && old.may_lack_tombstones() && old.bytes) {
     attempts.slow_passes = 1;
     attempts.absent_offsets = old.absent_offsets;
   }
@@ -150,7 +148,7 @@ CopyStep Recorder::end_renewal(const TopicPartition& partition, WallTime now) {
       attempts.oversized_bytes == 0
           ? old.has_unreported_bytes
           : old.bytes.value_or(0) < fresh.first_bytes + (attempts.oversized_bytes / 4);
-  if (!is_doubtful(fresh)) {
+  if (!fresh.may_lack_tombstones()) {
     old = std::move(fresh);
     state_.renewals.erase(partition);
     attempts_.erase(partition);
@@ -158,7 +156,7 @@ CopyStep Recorder::end_renewal(const TopicPartition& partition, WallTime now) {
   }
   attempts.absent_offsets = fresh.absent_offsets;
   attempts.needed_retention = fresh.needed_retention;
-  if (is_doubtful(old)) old = std::move(fresh);
+  if (old.may_lack_tombstones()) old = std::move(fresh);
   if (++attempts.slow_passes % 2 == 0) {
     postpone_renewal(partition, now);
     return CopyStep::done;

@@ -27,10 +27,13 @@ bool concerns(const RestoreRequest& request, std::string_view omission) {
 /// One line for each topic, so that every partition is named.
 void add_missing_records(const Point& point, const std::set<TopicPartition>& lagging,
                          const PlannedTopic& topic, RestorePlan& plan) {
-  std::vector<TopicPartition> empty, behind;
+  std::vector<TopicPartition> empty, behind, doubtful;
   for (std::int32_t i = 0; i < topic.partitions; ++i) {
     TopicPartition partition{topic.source, PartitionIndex(i)};
-    if (!point.state.copies.contains(partition)) {
+    const auto copy = point.state.copies.find(partition);
+    if (copy != point.state.copies.end() && copy->second.may_lack_tombstones())
+      doubtful.push_back(partition);
+    if (copy == point.state.copies.end()) {
       empty.push_back(std::move(partition));
     } else if (lagging.contains(partition)) {
       behind.push_back(std::move(partition));
@@ -39,6 +42,11 @@ void add_missing_records(const Point& point, const std::set<TopicPartition>& lag
   if (!empty.empty()) {
     plan.unrestored.push_back(
         fmt::format("all records of {}, of which the point has no copy", fmt::join(empty, ", ")));
+  }
+  if (!doubtful.empty()) {
+    plan.unrestored.push_back(
+        fmt::format("any tombstones of {} that expired during its copy, so deleted keys may return",
+                    fmt::join(doubtful, ", ")));
   }
   if (!behind.empty()) {
     plan.unrestored.push_back(

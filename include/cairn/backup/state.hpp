@@ -61,6 +61,7 @@ struct Copy {
   /// Not 0: it may lack tombstones, because delete.retention.ms was less than this value.
   std::int64_t needed_retention = 0;
 
+  bool may_lack_tombstones() const { return needed_retention != 0 && start < end; }
   auto fields(this auto& self) {
     return std::tie(self.id, self.start, self.end, self.epoch, self.last_checksum, self.exact_from,
                     self.begun, self.has_caught_up, self.first_pack, self.next_pack,

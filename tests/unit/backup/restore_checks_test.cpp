@@ -111,6 +111,12 @@ TEST(RestoreGaps, name_a_partition_without_a_copy_and_its_offsets_RST6) {
   EXPECT_THAT(unrestored(point, {"other"}), IsEmpty());
 }
 
+TEST(RestoreGaps, name_a_copy_that_may_lack_tombstones) {
+  Point point = point_of(PointKind::inexact);
+  point.state.copies.at(second).needed_retention = minute;
+  EXPECT_THAT(unrestored(point), ElementsAre(HasSubstr("tombstones of orders-1")));
+}
+
 TEST(RestoreGaps, name_a_partition_that_is_behind_or_may_be) {
   Point point = point_of(PointKind::inexact);
   point.header.flaws = {"there is no leader"};

@@ -68,6 +68,15 @@ TEST(Recovery, removes_half_a_snapshot_that_a_stop_has_left) {
   EXPECT_FALSE(stage.exists(name));
 }
 
+TEST(Roll, of_an_unflushed_segment_without_timestamps_can_be_flushed) {
+  Stage stage(1);
+  ASSERT_TRUE(stage.open());
+  ASSERT_TRUE(stage.append(make_batch({.timestamp = no_timestamp})));
+  ASSERT_TRUE(stage.run(stage.log()->roll()));
+  ASSERT_TRUE(stage.append(make_batch({})));
+  EXPECT_TRUE(stage.run(stage.log()->flush()));
+}
+
 TEST(Roll, of_a_flushed_segment_flushes_its_indexes_L30) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     Stage stage(seed);
