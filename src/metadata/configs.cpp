@@ -9,6 +9,7 @@
 #include <cairn/config/foreign_periods.hpp>
 #include <cairn/config/protected_topics.hpp>
 #include <cairn/config/remote_storage.hpp>
+#include <cairn/config/topic_config.hpp>
 #include <cairn/metadata/configs.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/metadata/flushing.hpp>
@@ -348,9 +349,10 @@ Decision<protocol::AlterConfigsResponse> alter_configs(const Image& image,
     if (!wrong.ok()) return wrong;
     // A tool that replaces the defaults of all brokers does not know these keys. Without them,
     // initial users that were removed would be created again, topics would lose protection, and the
-    // cluster would lose its remote store.
-    for (const std::string_view key : {created_users_key, config::protected_topics_key,
-                                       config::remote_claim_key, config::foreign_periods_key}) {
+    // cluster would lose its remote store. Likewise, an incomplete topic would become readable.
+    for (const std::string_view key :
+         {created_users_key, config::protected_topics_key, config::remote_claim_key,
+          config::foreign_periods_key, config::import_key}) {
       if (const auto kept = before.find(key); kept != before.end()) after.insert(*kept);
     }
     for (const auto& entry : wanted.configs) after[entry.name] = *entry.value;

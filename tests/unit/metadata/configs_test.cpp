@@ -189,8 +189,8 @@ TEST_F(Configs, without_effect_are_named_once_where_they_hold) {
   EXPECT_EQ(news(&known), "share.assignor.offload.enable (group g and 1 more)");
 }
 
-TEST_F(Configs, the_old_request_replaces_everything) {
-  alter(ResourceType::topic, "t", {{"retention.ms", Op::set, "5"}});
+TEST_F(Configs, the_old_request_replaces_everything_but_the_mark_of_an_import) {
+  alter(ResourceType::topic, "t", {{"retention.ms", Op::set, "5"}, {"cairn.import", Op::set, "m"}});
   protocol::AlterConfigsRequest request;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = 2;
@@ -202,6 +202,7 @@ TEST_F(Configs, the_old_request_replaces_everything) {
   cluster.apply_all(decision.records);
   EXPECT_EQ(value("retention.ms"), "(unset)");
   EXPECT_EQ(value("segment.bytes"), "2000000");
+  EXPECT_EQ(value("cairn.import"), "m");
 }
 
 }  // namespace
