@@ -12,7 +12,7 @@ S3Client::S3Client(const config::S3Location& location, const RemoteSeams& seams)
       http_(seams.http),
       credentials_(location, seams),
       bucket_(location.bucket),
-      ca_setting_(seams.setting_names.ca_file) {
+      setting_names_(seams.setting_names) {
   std::string endpoint = location.endpoint;
   for (const char* name : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}) {
     if (endpoint.empty()) endpoint = credentials_.variable(name);
@@ -83,8 +83,9 @@ runtime::Task<S3Client::Attempt> S3Client::attempt(const S3Call& call,
                                         now, tiering::s3_permission(request)});
   }
   const bool may_pass = reply.error().code == ErrorCode::network_exception;
-  const std::string suspects = may_pass ? "the endpoint, the network and the store"
-                                        : fmt::format("the endpoint and {}", ca_setting_);
+  const std::string suspects = may_pass
+                                   ? "the endpoint, the network and the store"
+                                   : fmt::format("the endpoint and {}", setting_names_.ca_file);
   co_return Attempt{store_failure(fmt::format("the request to {} failed: {}; check {}", origin,
                                               reply.error().message(), suspects)),
                     may_pass};
@@ -104,7 +105,7 @@ S3Client::Attempt S3Client::judge(runtime::HttpReply reply, const tiering::S3Req
   if (failure->region.empty()) failure->region = reply.header("x-amz-bucket-region");
   failure->server_time = tiering::parse_http_date(reply.header("date"));
   if (failure->concerns_credentials()) credentials_.distrust();
-  Error error = store_failure(tiering::explain(*failure, request)).error();
+  Error error = store_failure(tiering::explain(*failure, request, setting_names_.url)).error();
   const bool may_pass = failure->is_transient() || failure->code == "ExpiredToken";
   if (!may_pass && !failure->concerns_credentials()) error.cause = Cause::refused;
   return {std::unexpected(std::move(error)), may_pass};

@@ -41,7 +41,7 @@ class S3Client {
   runtime::HttpClient& http_;
   CredentialChain credentials_;
   std::string bucket_;
-  std::string_view ca_setting_;
+  SettingNames setting_names_;
   std::expected<security::Url, std::string> endpoint_;
   bool is_path_style_ = false;
 };

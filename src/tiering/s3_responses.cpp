@@ -9,7 +9,6 @@
 #include <cairn/base/text.hpp>
 #include <cairn/base/text_encoding.hpp>
 #include <cairn/base/time_reader.hpp>
-#include <cairn/config/remote_storage.hpp>
 #include <cairn/tiering/s3_responses.hpp>
 
 namespace cairn::tiering {
@@ -144,7 +143,8 @@ std::string_view s3_permission(const security::AwsRequest& request) {
   return request.query.contains("list-type") ? "s3:ListBucket" : "s3:GetObject";
 }
 
-std::string explain(const S3Failure& failure, const S3Request& request) {
+std::string explain(const S3Failure& failure, const S3Request& request,
+                    std::string_view url_setting) {
   const std::string& code = failure.code;
   const std::string region = plain_word(failure.region);
   if (has_skewed_clock(failure, request.time)) {
@@ -153,16 +153,16 @@ std::string explain(const S3Failure& failure, const S3Request& request) {
   }
   if (!region.empty() && region != request.region) {
     return fmt::format("the bucket {} is in the region {}, not {}; add ?region={} to {}",
-                       request.bucket, region, request.region, region, config::remote_url_key);
+                       request.bucket, region, request.region, region, url_setting);
   }
   if (code == "NoSuchBucket") {
     return fmt::format("the bucket {} does not exist; create it, or correct {}", request.bucket,
-                       config::remote_url_key);
+                       url_setting);
   }
   if (code == "PermanentRedirect" || code == "AuthorizationHeaderMalformed" ||
       failure.status / 100 == 3) {
     return fmt::format("the bucket {} is not in the region {}; correct ?region= in {}",
-                       request.bucket, request.region, config::remote_url_key);
+                       request.bucket, request.region, url_setting);
   }
   const std::string_view source = request.credential_source;
   if (code == "InvalidAccessKeyId")

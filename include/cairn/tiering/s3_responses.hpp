@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <cairn/base/result.hpp>
+#include <cairn/config/remote_storage.hpp>
 #include <cairn/security/aws_signature.hpp>
 
 namespace cairn::tiering {
@@ -43,7 +44,8 @@ struct S3Request {
   std::string_view permission;  // see s3_permission()
 };
 /// The cause and the remedy. It is the same for each repetition of a failure.
-std::string explain(const S3Failure& failure, const S3Request& request);
+std::string explain(const S3Failure& failure, const S3Request& request,
+                    std::string_view url_setting = config::remote_url_key);
 
 /// One response to ListObjectsV2.
 struct S3Listing {
