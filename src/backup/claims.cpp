@@ -83,11 +83,23 @@ std::vector<TopicPartition> heartbeat_partitions(const Point& last) {
   return partitions;
 }
 
+void Claims::resume(const Heartbeat& earlier, std::uint64_t first_point, std::int64_t now) {
+  if (!loss_.empty()) return;
+  const auto loss = earlier.problems.find(Problem::lost_objects);
+  if (first_point == 1) {
+    loss_ = fmt::format("{}: all earlier points are missing", utc_text(now));
+    beat_.loss_time = now;
+  } else if (loss != earlier.problems.end()) {
+    loss_ = loss->second;
+    beat_.loss_time = earlier.loss_time;
+  }
+}
+
 void Claims::note_loss(const Point& last, std::string what, std::int64_t now) {
   ASSERT(!what.empty(), "a loss has a description");
   distrust(last);
   loss_ = fmt::format("{}: {}", utc_text(now), std::move(what));
-  loss_time_ = now;
+  beat_.loss_time = now;
   beat_.point_time = std::max(beat_.point_time, last.header.time);
   if (beat_.point_time == 0) beat_.point_time = now;
 }
@@ -104,7 +116,7 @@ Heartbeat Claims::confirm(const PointHeader& cut, const Point& last) {
   beat_.exact_time = is_trusted && !selects_nothing(last) ? exact_.time : 0;
   std::map<Problem, std::string>& problems = beat_.problems;
   problems.clear();
-  if (!loss_.empty() && cut.time - loss_time_ < recent_loss_ms)
+  if (!loss_.empty() && cut.time - beat_.loss_time < recent_loss_ms)
     problems[Problem::lost_objects] = loss_;
   if (selects_nothing(last)) problems[Problem::no_topics] = cut.selection;
   if (std::string lost = recent_losses(last.state, cut.time); !lost.empty())

@@ -41,7 +41,9 @@ void ClusterView::add(BrokerId from, const protocol::MetadataResponse& response,
     if (!is_wanted || listed.partitions.empty()) continue;
     const auto [known, is_new] = topics.try_emplace(name, ViewedTopic{.id = listed.topic_id});
     is_disputed |= known->second.id != listed.topic_id;
-    if (known->second.id == listed.topic_id) add_leaders(listed, known->second);
+    if (known->second.id != listed.topic_id) continue;
+    add_leaders(listed, known->second);
+    ++known->second.listings;
   }
 }
 
@@ -61,6 +63,11 @@ std::string ClusterView::why_outdated(const ClusterView& later) const {
   }
   if (later.is_disputed || later.topics != topics)
     return "topics or leaders changed while the end offsets were read";
+  // A group coordinator that knows of a deletion has already removed the topic's offsets.
+  for (const auto& [name, topic] : later.topics) {
+    if (!later.is_agreed(topic) && !MUTANT("B10"))
+      return fmt::format("not all brokers know {}, which is being created or deleted", name);
+  }
   return "";
 }
 

@@ -13,11 +13,17 @@ namespace {
 constexpr std::string_view heartbeat_prefix = "cairn-backup-", heartbeat_version = "1 ";
 constexpr std::string_view problem_names[] = {"lost-objects", "unverified", "no-topics",
                                               "lost-records", "omission",   "overwrites"};
+constexpr std::string_view loss_time_name = "lost-at";
 static_assert(std::size(problem_names) == static_cast<std::size_t>(Problem::overwrites) + 1);
 
 /// A problem that only a later release knows counts as an omission.
 void parse_problem(std::string_view line, Heartbeat& beat) {
   const std::string_view name = line.substr(0, line.find(' '));
+  if (name == loss_time_name) {
+    const std::string_view time = line.substr(std::min(line.size(), name.size() + 1));
+    beat.loss_time = std::max<std::int64_t>(text::number<std::int64_t>(time).value_or(0), 0);
+    return;
+  }
   const auto* const known = std::ranges::find(problem_names, name);
   if (known == std::end(problem_names)) {
     beat.problems.try_emplace(Problem::omission, line);
@@ -41,6 +47,8 @@ std::string Heartbeat::text() const {
     lines += fmt::format("\n{} {:.400}", problem_names[static_cast<std::size_t>(problem)],
                          in_one_line(detail));
   }
+  if (loss_time != 0 && problems.contains(Problem::lost_objects))
+    lines += fmt::format("\n{} {}", loss_time_name, loss_time);
   return lines;
 }
 

@@ -7,8 +7,9 @@
 namespace cairn::backup {
 namespace {
 
-/// No topic has this name, so only a user who may not describe all topics is denied it.
-constexpr const char* any_topic = "cairn-backup-permission-probe";
+/// No topic ends with this, so only a user who may not describe all topics with a prefix is denied
+/// it.
+constexpr std::string_view any_topic = "cairn-backup-permission-probe";
 
 std::set<std::string> expected_topics(const State& state, const Selection& selection) {
   std::set<std::string> names{std::string(offsets_topic), std::string(transactions_topic)};
@@ -21,15 +22,21 @@ std::set<std::string> expected_topics(const State& state, const Selection& selec
   return names;
 }
 
-/// The names and prefixes in deny ACLs. Those may apply to this user.
-std::set<std::string> denied_topics(const State& state, const Selection& selection) {
-  std::set<std::string> names;
-  for (const auto& [acl, is_there] : state.acls) {
-    if (acl.resource_type == std::to_underlying(metadata::AclResource::topic) &&
-        acl.permission == std::to_underlying(metadata::AclPermission::deny) &&
-        acl.name != metadata::every_name && selection.contains(acl.name))
-      names.insert(acl.name);
+/// A name for each prefix of the selection, and for each ACL. An ACL that allows another user also
+/// hides its topics if allow.everyone.if.no.acl.found is set.
+std::set<std::string> possible_topics(const State& state, const Selection& selection) {
+  std::set<std::string> names{std::string(any_topic)};
+  for (const std::string& entry : selection.included) {
+    if (entry.ends_with('*')) names.insert(entry.substr(0, entry.size() - 1).append(any_topic));
   }
+  for (const auto& [acl, is_there] : state.acls) {
+    if (acl.resource_type != std::to_underlying(metadata::AclResource::topic) ||
+        acl.name == metadata::every_name)
+      continue;
+    const bool is_prefix = acl.pattern == std::to_underlying(metadata::AclPattern::prefixed);
+    names.insert(is_prefix ? acl.name + std::string(any_topic) : acl.name);
+  }
+  std::erase_if(names, [&](const std::string& name) { return !selection.contains(name); });
   return names;
 }
 
@@ -38,8 +45,7 @@ std::set<std::string> denied_topics(const State& state, const Selection& selecti
 std::vector<std::string> HiddenTopics::begin_probe(const State& state, const ClusterView& view,
                                                    const Selection& selection, Instant now) {
   std::set<std::string> candidates = expected_topics(state, selection);
-  guessed_ = denied_topics(state, selection);
-  if (selection.included.empty()) guessed_.insert(any_topic);
+  guessed_ = possible_topics(state, selection);
   std::erase_if(guessed_, [&](const std::string& name) { return candidates.contains(name); });
   candidates.insert(guessed_.begin(), guessed_.end());
   std::erase_if(candidates, [&](const std::string& name) { return view.topics.contains(name); });
@@ -59,18 +65,21 @@ std::vector<std::string> HiddenTopics::needed() const {
 }
 
 std::vector<std::string> HiddenTopics::omissions() const {
-  if (hidden_.contains(any_topic)) {
+  if (hidden_.contains(std::string(any_topic))) {
     return {
         "any topic that the user may not describe: grant Read on all topics, or name the topics "
         "with --topic"};
   }
-  std::vector<std::string> omitted;
+  std::vector<std::string> denied;
   for (const std::string& name : guessed_) {
     if (!hidden_.contains(name)) continue;
-    omitted.push_back(fmt::format(
-        "the topics that an ACL on {} denies to the user: remove it, or use --exclude", name));
+    denied.push_back(
+        name.ends_with(any_topic) ? name.substr(0, name.size() - any_topic.size()) + "*" : name);
   }
-  return omitted;
+  if (denied.empty()) return {};
+  return {fmt::format(
+      "the topics that the ACLs may hide from the user ({}): grant Read, or use --exclude",
+      some_of(denied))};
 }
 
 }  // namespace cairn::backup

@@ -147,6 +147,14 @@ void Pruning::judge(const ListedPack& pack, const std::vector<Extent>* extents) 
   }
 }
 
+bool Pruning::is_dispensable(const PackName& unreadable) const {
+  const Users users = users_of(unreadable), incomplete = incomplete_lines();
+  for (std::size_t line = 0; line < users.size(); ++line) {
+    if (users[line] && incomplete[line] && !MUTANT("PRN7")) return false;
+  }
+  return kept_.is_settled(unreadable);
+}
+
 std::vector<Merge> Pruning::merges() const {
   ASSERT(sources_.size() + unneeded_.size() == examined_.size(), "each pack is judged once");
   const Users incomplete = incomplete_lines();

@@ -66,8 +66,9 @@ bool Recorder::is_of_rebuilt_cluster(const ClusterView& view,
     return viewed == view.topics.end() ? !hidden.contains(std::string(name))
                                        : viewed->second.id != id;
   };
-  const bool has_same_groups =
-      offsets_topic_id_.is_zero() ? MUTANT("CPY7") : !is_gone(offsets_topic, offsets_topic_id_);
+  const bool has_same_groups = offsets_topic_id_.is_zero()
+                                   ? has_heartbeat_ || MUTANT("CPY7")
+                                   : !is_gone(offsets_topic, offsets_topic_id_);
   return view.is_complete() && !state_.topics.empty() && !has_same_groups &&
          std::ranges::all_of(state_.topics,
                              [&](const auto& row) { return is_gone(row.first, row.second.id); });
@@ -230,9 +231,14 @@ Result<CopyStep> Recorder::take(const TopicPartition& partition, const Fetched& 
   TRY(const TakenBatches taken, take_below(fetched, *copy, target));
   if (taken.has_gap && copy->start < copy->end) {
     // Compaction has passed the copy. Between two points, delete.retention.ms may have had any
-    // value.
-    if (copy->has_caught_up && !first_copies_.contains(copy->id)) return outdated();
-    const std::int64_t needed = needed_retention(partition.topic, *copy, assumed_retention_ms, now);
+    // value. In a topic that is not compacted, the source has lost records instead.
+    if (copy->has_caught_up && !first_copies_.contains(copy->id)) {
+      const auto topic = state_.topics.find(partition.topic);
+      const bool is_loss = topic != state_.topics.end() && is_compacted(topic->second) == false &&
+                           !copy->was_compacted;
+      return is_loss && !MUTANT("CPY9") ? diverged() : outdated();
+    }
+    const std::int64_t needed = needed_retention(partition.topic, *copy, now);
     if (needed != 0 && !state_.topics.contains(partition.topic)) return outdated();
     copy->needed_retention = std::max(copy->needed_retention, needed);
     state_.renewals.erase(partition);  // only a later pass can confirm this one
@@ -252,13 +258,13 @@ Result<CopyStep> Recorder::take(const TopicPartition& partition, const Fetched& 
 /// For a copy that meets a gap. A tombstone outlives the values that it deletes by
 /// delete.retention.ms, so the result is 0 if the copy read its first record within that time.
 std::int64_t Recorder::needed_retention(const std::string& topic, const Copy& copy,
-                                        std::int64_t assumed_ms, WallTime now) const {
+                                        WallTime now) const {
   static const Topic unknown;
   const auto row = state_.topics.find(topic);
   const Topic& known = row == state_.topics.end() ? unknown : row->second;
   if (!is_compacted(known).value_or(true)) return 0;  // the gaps of a restored log
   const std::int64_t took = std::abs(to_timestamp(now) - copy.begun);
-  if (took < std::max(tombstone_retention(known), assumed_ms) || MUTANT("CPY2")) return 0;
+  if (took < tombstone_retention(known) || MUTANT("CPY2")) return 0;
   return retention_for(took);
 }
 
@@ -326,6 +332,11 @@ std::vector<TopicPartition> Recorder::compacted_past(const Offsets& cut) const {
 }
 
 // ---- packs and points ----
+
+void Recorder::skip_packs_below(std::uint64_t number) {
+  ASSERT(open_pack_.is_empty(), "the copies name the open pack by its number");
+  if (number > next_pack_) state_.sessions[std::exchange(next_pack_, number)] = session_;
+}
 
 std::optional<BuiltPack> Recorder::close_pack(Bytes spare) {
   if (open_pack_.is_empty()) return std::nullopt;

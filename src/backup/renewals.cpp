@@ -69,15 +69,18 @@ std::vector<TopicPartition> Recorder::partitions_to_measure() const {
 }
 
 void Recorder::begin_renewals(WallTime old_before, const LogSizes& sizes, WallTime now) {
-  for (const auto& [partition, copy] : state_.copies) {
+  for (auto& [partition, copy] : state_.copies) {
+    const bool is_compacted_now = is_of_compacted_topic(state_, partition);
+    copy.was_compacted |= is_compacted_now;
     const auto topic = state_.topics.find(partition.topic);
     if (topic == state_.topics.end() || copy.start == copy.end || !copy.has_caught_up) continue;
     if (state_.renewals.contains(partition) || outdated_.contains(partition)) continue;
     const auto size = sizes.find(partition);
     const bool is_large =
         is_oversized(copy, size == sizes.end() ? std::nullopt : std::optional(size->second));
-    const bool is_due = is_of_compacted_topic(state_, partition) &&
-                        (is_large || copy.begun < to_timestamp(old_before));
+    // After a change of the policy, no cleaner would remove what the source has removed.
+    const bool is_due =
+        is_compacted_now ? is_large || copy.begun < to_timestamp(old_before) : copy.was_compacted;
     if (!is_due && !copy.may_lack_tombstones()) continue;
     Attempts& attempts = attempts_[partition];
     const bool is_remedied = attempts.needed_retention != 0 &&
@@ -90,8 +93,12 @@ void Recorder::begin_renewals(WallTime old_before, const LogSizes& sizes, WallTi
 
 void Recorder::begin_renewal(const TopicPartition& partition, WallTime now) {
   const Offset start = state_.copies.at(partition).start;
-  state_.renewals[partition] = {
-      .id = next_copy_++, .start = start, .end = start, .begun = to_timestamp(now), .bytes = 0};
+  state_.renewals[partition] = {.id = next_copy_++,
+                                .start = start,
+                                .end = start,
+                                .begun = to_timestamp(now),
+                                .bytes = 0,
+                                .was_compacted = is_of_compacted_topic(state_, partition)};
 }
 
 const Copy* Recorder::renewal(const TopicPartition& partition) const {
@@ -119,9 +126,8 @@ Result<CopyStep> Recorder::take_renewal(const TopicPartition& partition, const F
     return CopyStep::done;
   }
   if (taken.has_gap && fresh.start < fresh.end) {
-    const std::int64_t assumed_ms = old->may_lack_tombstones() ? assumed_retention_ms : 0;
     fresh.needed_retention =
-        std::max(fresh.needed_retention, needed_retention(partition.topic, fresh, assumed_ms, now));
+        std::max(fresh.needed_retention, needed_retention(partition.topic, fresh, now));
   }
   const bool advances = taken.to > fresh.end;
   TRY(extend(partition, fresh, taken, now));

@@ -29,6 +29,24 @@ std::uint32_t options_checksum(const RestoreRequest& request) {
   return crc32c(as_bytes(text));
 }
 
+/// Of the options that decide which point is restored.
+std::uint32_t choice_checksum(const RestoreRequest& request) {
+  return crc32c(as_bytes(fmt::format("{}\n{}\n{}", request.at_text, request.point.value_or(0),
+                                     fmt::join(request.selection.included, ","))));
+}
+
+/// Another backup of the cluster has other points with the same numbers.
+std::uint32_t content_checksum(const RestoreRequest& request, const Point& point) {
+  const std::string time =
+      MUTANT("RST8") ? "" : fmt::format("{}:{}", point.header.time, point.checksum);
+  return crc32c(as_bytes(time), options_checksum(request));
+}
+
+/// Release 0.4.0 marks a topic with the checksum of --at alone.
+bool is_same_choice(const RestoreRequest& request, std::uint32_t checksum) {
+  return checksum == choice_checksum(request) || checksum == crc32c(as_bytes(request.at_text));
+}
+
 Result<> check_selection(const RestoreRequest& request, const Point& point) {
   const auto& deleted = point.state.deleted_topics;
   if (point.state.topics.empty() && !deleted.empty() && request.is_of_whole_cluster()) {
@@ -50,6 +68,24 @@ Result<> check_selection(const RestoreRequest& request, const Point& point) {
   return {};
 }
 
+void inherit_defaults(const Topic& topic, PlannedTopic& planned) {
+  const auto inherit = [&](std::span<const char* const> keys) {
+    for (const char* key : keys) {
+      const auto value = topic.effective.find(key);
+      if (value != topic.effective.end() && !planned.settings.contains(key))
+        planned.inherited.insert(*value);
+    }
+  };
+  inherit(inherited_keys);
+  if (planned.setting("cleanup.policy").contains("compact")) inherit(compaction_keys);
+  if (planned.is_uploaded()) inherit(tiering_keys);
+  // The target compares a local limit with the total one when it creates the topic.
+  for (const std::string total : {"retention.bytes", "retention.ms"}) {
+    if (planned.settings.contains("local." + total) && planned.inherited.contains(total))
+      planned.settings.insert(*planned.inherited.find(total));
+  }
+}
+
 PlannedTopic plan_topic(const RestoreRequest& request, const std::string& name, const Topic& topic,
                         int brokers, RestorePlan& plan) {
   PlannedTopic planned{.source = name,
@@ -65,17 +101,7 @@ PlannedTopic plan_topic(const RestoreRequest& request, const std::string& name, 
       planned.settings.try_emplace(key, value);
     }
   }
-  const auto inherit = [&](const std::string& key) {
-    const auto value = topic.effective.find(key);
-    if (value != topic.effective.end() && !planned.settings.contains(key))
-      planned.inherited.insert(*value);
-  };
-  for (const char* key : inherited_keys) inherit(key);
-  if (planned.setting("cleanup.policy").contains("compact")) {
-    inherit("delete.retention.ms");
-  } else {
-    planned.inherited.erase("min.compaction.lag.ms");
-  }
+  inherit_defaults(topic, planned);
   if (!topic.has_settings)
     plan.unrestored.push_back(fmt::format("the settings of {}, which the backup lacks", name));
   return planned;
@@ -90,8 +116,8 @@ Result<> plan_topics(const RestoreRequest& request, const Point& point, const Ta
                           name,
                           point.header.number,
                           request.advance,
-                          crc32c(as_bytes(request.at_text)),
-                          options_checksum(request)};
+                          choice_checksum(request),
+                          content_checksum(request, point)};
     const auto there = target.topics.find(target_name(request, name));
     if (there != target.topics.end() && there->second.empty()) {
       existing.push_back(there->first);
@@ -100,14 +126,17 @@ Result<> plan_topics(const RestoreRequest& request, const Point& point, const Ta
     if (there != target.topics.end()) {
       ImportMark other = ImportMark::parse(there->second).value_or(ImportMark());
       other.at_checksum = mark.at_checksum;
+      // Release 0.4.0 marks a topic with the checksum of the options alone.
+      if (other.options_checksum == options_checksum(request))
+        other.options_checksum = mark.options_checksum;
       if (other.text() != mark.text()) {
         return invalid(fmt::format(
             "{0} is incomplete after another restore, of {1} at point {2} with --advance {3}{4}; "
             "repeat that command, or run `cairn topic delete {0}`",
             there->first, other.topic, other.point, other.advance,
-            other.options_checksum == mark.options_checksum
+            other.options_checksum == mark.options_checksum || other.point != mark.point
                 ? ""
-                : " and another --config or --replication-factor"));
+                : " and another --config, --replication-factor or URL"));
       }
     }
     PlannedTopic& planned =
@@ -227,28 +256,6 @@ std::string or_exact(const PointHeader& header) {
                      exact.point);
 }
 
-constexpr std::int64_t hour_ms = 3'600'000, day_ms = 24 * hour_ms;
-
-/// -1 if no record expires.
-std::int64_t retention_of(std::string_view policy, std::string_view retention_ms) {
-  if (!policy.empty() && !policy.contains("delete")) return -1;
-  return text::parse_integer(retention_ms).value_or(7 * day_ms);
-}
-
-/// Of the time that a topic's unexpired records spanned at the point: more than half has expired
-/// since, or more than a tenth that is longer than an hour.
-bool has_lost_much(const Point& point, const std::string& source, std::int64_t oldest,
-                   std::int64_t expired_before) {
-  const Topic& topic = point.state.topics.at(source);
-  const PlannedTopic original{.settings = topic.overrides, .inherited = topic.effective};
-  const std::int64_t retention =
-      retention_of(original.setting("cleanup.policy"), original.setting("retention.ms"));
-  const std::int64_t time = std::max<std::int64_t>(point.header.time, 0);
-  const std::int64_t from = retention < 0 ? oldest : std::max(oldest, time - retention);
-  const std::int64_t lost = expired_before - from, span = time - from;
-  return lost > 0 && (lost > span / 2 || (lost > span / 10 && lost > hour_ms)) && !MUTANT("RST7");
-}
-
 }  // namespace
 
 std::string PlannedTopic::setting(const std::string& key) const {
@@ -287,8 +294,7 @@ std::optional<std::uint64_t> resumed_point(const RestoreRequest& request, const 
   for (const auto& [name, value] : target.topics) {
     const std::optional<ImportMark> mark = ImportMark::parse(value);
     if (mark && mark->cluster_id == cluster_id && request.selection.contains(mark->topic) &&
-        target_name(request, mark->topic) == name &&
-        mark->at_checksum == crc32c(as_bytes(request.at_text)))
+        target_name(request, mark->topic) == name && is_same_choice(request, mark->at_checksum))
       return mark->point;
   }
   return std::nullopt;
@@ -419,64 +425,6 @@ Result<> check_additions(const RestoreRequest& request, const RestorePlan& plan,
       "the cluster is in use (it has {}), and the restore would add {}; restore only topics and "
       "groups with --topic '*', or allow that with --add-settings",
       some_of(own), some_of(plan.additions)));
-}
-
-Result<> plan_retention(const RestoreRequest& request, const Point& point, RestorePlan& plan,
-                        const std::map<std::string, std::int64_t>& oldest, WallTime now) {
-  std::vector<std::string> expired, mostly_expired;
-  for (PlannedTopic& topic : plan.topics) {
-    const std::int64_t retention =
-        retention_of(topic.setting("cleanup.policy"), topic.setting("retention.ms"));
-    const auto time = oldest.find(topic.source);
-    if (retention < 0 || time == oldest.end() || time->second < 0) continue;
-    const std::int64_t age = to_timestamp(now) - time->second;
-    if (age <= retention) continue;
-    if (!request.extends_retention) {
-      expired.push_back(topic.source);
-      if (has_lost_much(point, topic.source, time->second, to_timestamp(now) - retention))
-        mostly_expired.push_back(topic.source);
-      continue;
-    }
-    // As an inherited key, it is also set on a topic from an interrupted run.
-    const std::string longer = fmt::to_string((age / day_ms + 2) * day_ms);
-    topic.settings["retention.ms"] = topic.inherited["retention.ms"] = longer;
-    plan.notes.push_back(fmt::format(
-        "{0}: retention.ms is raised from {1} to {2}; undo that with `cairn config set topic {0} "
-        "retention.ms={1}`",
-        topic.target, retention, longer));
-  }
-  if (!mostly_expired.empty() && !request.allows_expired) {
-    return invalid(fmt::format(
-        "many records of {} have become older than retention.ms since the point, so the brokers "
-        "would delete them soon after the restore; raise retention.ms with --extend-retention, or "
-        "add --allow-expired",
-        some_of(mostly_expired)));
-  }
-  if (!expired.empty()) {
-    plan.notes.push_back(fmt::format(
-        "records of {} are older than retention.ms, and the brokers will delete them as the source "
-        "would; --extend-retention keeps them",
-        some_of(expired)));
-  }
-  return {};
-}
-
-void note_oversized(RestorePlan& plan, const std::map<TopicPartition, std::int64_t>& sizes) {
-  std::vector<std::string> oversized;
-  for (const PlannedTopic& topic : plan.topics) {
-    const std::string policy = topic.setting("cleanup.policy");
-    const std::int64_t limit = text::parse_integer(topic.setting("retention.bytes")).value_or(-1);
-    if (!policy.contains("compact") || !policy.contains("delete") || limit < 0) continue;
-    const auto first = sizes.lower_bound({topic.target, PartitionIndex(0)});
-    const auto last = sizes.upper_bound({topic.target, PartitionIndex(INT32_MAX)});
-    if (std::any_of(first, last, [&](const auto& row) { return row.second > limit; }))
-      oversized.push_back(topic.target);
-  }
-  if (oversized.empty()) return;
-  plan.notes.push_back(fmt::format(
-      "the copy of {} exceeds retention.bytes until it is compacted; retention waits for that, but "
-      "brokers before Cairn 0.5.0 need --config retention.bytes=-1",
-      some_of(oversized)));
 }
 
 bool is_portable_setting(std::string_view key) {

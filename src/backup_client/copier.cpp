@@ -41,6 +41,9 @@ Task<Result<>> check_none_after(Repository& repository, std::uint64_t number) {
 Task<> Copier::stop() {
   uploads_.cancel();
   co_await uploads_.join();
+  // Each attempt would otherwise leave its packs in a full folder. A bucket may deny deletions.
+  if (uploaded_ || !repository_.is_folder()) co_return;
+  for (const backup::PackName& name : unclaimed_) (void)co_await repository_.remove_pack(name);
 }
 
 Task<Result<>> Copier::copy(const backup::ClusterView& view, const backup::Offsets& targets,
@@ -238,6 +241,7 @@ Task<Result<>> Copier::store_point(backup::PointHeader header) {
   }
   ASSERT(uploading_ == 0 && uploaded_, "a point follows its packs");
   const Bytes point = recorder_.encode_next(std::move(header));
+  unclaimed_.clear();
   CO_TRY(co_await repository_.create_point(last + 1, point));
   // A gap can also open after that check. A continuous writer finds out before its next point.
   if (options_.runs_once) {
@@ -259,6 +263,7 @@ Task<Result<>> Copier::upload_pack(std::size_t most_uploads) {
   }
   if (std::optional<backup::BuiltPack> pack = recorder_.close_pack(std::move(spare))) {
     ++uploading_;
+    unclaimed_.push_back(pack->name);
     uploads_.spawn(upload(*std::move(pack)));
   }
   co_return Result<>();

@@ -73,8 +73,9 @@ class Copier {
   Failures renewal_failures_;
   bool has_outdated_ = false;
   std::size_t uploading_ = 0;
-  Result<> uploaded_;          // the first failure
-  std::vector<Bytes> spares_;  // the memory of uploaded packs
+  std::vector<backup::PackName> unclaimed_;  // uploaded since the last point
+  Result<> uploaded_;                        // the first failure
+  std::vector<Bytes> spares_;                // the memory of uploaded packs
   runtime::Event upload_ended_;
   runtime::TaskGroup uploads_{repository_.shard().context()};
 };

@@ -54,7 +54,7 @@ Task<Result<backup::PointHeader>> Cutter::cut_and_copy() {
         .selection = options_.selection.words(),
         .flaws = std::move(attempt.flaws),
         .omissions = omissions(),
-        .lagging = backup::lagging_partitions(recorder_.state(), view_, attempt.ends)};
+        .lagging = lagging(attempt)};
   }
 }
 
@@ -198,6 +198,15 @@ void Cutter::report_renewals(const Attempt& attempt) {
       options_.on_problem("the backup keeps overwritten values of " + problem);
   }
   renewal_problems_ = std::move(problems);
+}
+
+/// A user who may not see __consumer_offsets may not see all groups either.
+std::vector<TopicPartition> Cutter::lagging(const Attempt& attempt) const {
+  std::vector<TopicPartition> all =
+      backup::lagging_partitions(recorder_.state(), view_, attempt.ends);
+  const std::string offsets(backup::offsets_topic);
+  if (hidden_.all().contains(offsets)) all.push_back({offsets, PartitionIndex(0)});
+  return all;
 }
 
 std::vector<std::string> Cutter::omissions() const {

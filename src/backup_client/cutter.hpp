@@ -36,6 +36,7 @@ class Cutter {
   runtime::Task<Result<>> copy_to_cut(Attempt& attempt);
   runtime::Task<Result<>> renew(const Attempt& attempt, WallTime old_before);
   void report_renewals(const Attempt& attempt);
+  std::vector<TopicPartition> lagging(const Attempt& attempt) const;
   std::vector<std::string> omissions() const;
   runtime::Clock& clock() { return clients_.cluster().shard().clock(); }
 

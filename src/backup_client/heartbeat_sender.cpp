@@ -2,10 +2,28 @@
 #include "heartbeat_sender.hpp"
 
 #include <cairn/base/assert.hpp>
+#include <cairn/protocol/messages/offset_fetch.hpp>
 
 namespace cairn::backup_client {
 
 using runtime::Task;
+
+namespace {
+
+/// Admin::group_offsets() omits the commit with the offset -1, which has the problems.
+Task<Result<protocol::OffsetFetchResponse>> fetch_commits(client::Cluster& cluster,
+                                                          std::string group) {
+  constexpr std::int16_t with_groups_and_names = 8;
+  const Instant deadline = cluster.call_deadline();
+  protocol::OffsetFetchRequest request;
+  request.groups.push_back({.group_id = group, .topics = std::nullopt});
+  CO_TRY(const BrokerId coordinator,
+         co_await cluster.find_group_coordinator(std::move(group), deadline));
+  CO_TRY(const auto peer, co_await cluster.reach(coordinator, client::Channel::control, deadline));
+  co_return co_await peer->call_by(std::move(request), with_groups_and_names, deadline);
+}
+
+}  // namespace
 
 void HeartbeatSender::follow(const backup::Point& last) {
   if (last.header.number == 0 && !partitions_.empty()) return;
@@ -18,8 +36,7 @@ void HeartbeatSender::follow(const backup::Point& last) {
 Task<> HeartbeatSender::send(backup::Heartbeat beat) {
   ASSERT(!partitions_.empty(), "a heartbeat follows a point");
   if (clock_.now() < next_attempt_) co_return;
-  // A single run must not hide that a continuous writer has stopped.
-  const std::string group = backup::heartbeat_group(beat.url + (options_.runs_once ? " once" : ""));
+  const std::string group = group_of(beat.url);
   ErrorCode code = co_await commit_with_problems(group, beat);
   if (code == ErrorCode::offset_metadata_too_large && !beat.problems.empty()) {
     for (auto& [problem, detail] : beat.problems) detail.clear();
@@ -33,6 +50,27 @@ Task<> HeartbeatSender::send(backup::Heartbeat beat) {
       fmt::format("the cluster does not show this backup's age: the commit of the group {} "
                   "failed with {}",
                   group, to_string(code)));
+}
+
+Task<std::optional<backup::Heartbeat>> HeartbeatSender::read(std::string url) {
+  const auto response = co_await fetch_commits(clients_.cluster(), group_of(url));
+  std::optional<backup::Heartbeat> newest;
+  if (!response || response->groups.empty()) co_return newest;
+  for (const auto& topic : response->groups.front().topics) {
+    for (const auto& one : topic.partitions) {
+      const auto beat = backup::Heartbeat::parse(one.metadata.value_or(""));
+      if (beat && (!newest || beat->supersedes(*newest))) newest = beat;
+      if (!partitions_.empty()) continue;
+      partitions_.push_back({topic.name, PartitionIndex(one.partition_index)});
+      end_ = std::max(Offset(one.committed_offset), Offset(0));
+    }
+  }
+  co_return newest;
+}
+
+/// A single run must not hide that a continuous writer has stopped.
+std::string HeartbeatSender::group_of(const std::string& url) const {
+  return backup::heartbeat_group(url + (options_.runs_once ? " once" : ""));
 }
 
 /// Release 0.4.0 would show the problems in its metric's `url`. It ignores a commit without an

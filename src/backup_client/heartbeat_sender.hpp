@@ -18,8 +18,11 @@ class HeartbeatSender {
   void follow(const backup::Point& last);
   /// REQUIRES: follow() was called.
   runtime::Task<> send(backup::Heartbeat beat);
+  /// What an earlier writer has sent, if the cluster returns it. It also serves as follow().
+  runtime::Task<std::optional<backup::Heartbeat>> read(std::string url);
 
  private:
+  std::string group_of(const std::string& url) const;
   runtime::Task<ErrorCode> commit_with_problems(std::string group, backup::Heartbeat beat);
   runtime::Task<ErrorCode> commit(std::string group, client::CommittedOffsets offsets);
 

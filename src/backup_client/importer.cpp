@@ -191,6 +191,7 @@ void Importer::note(const Part& part,
   if (!protocol::has_backup_tag(response.unknown_tags))
     return note_failure(part, ErrorCode::unsupported_version, "the leader ignored the import");
   has_advanced_ = true;
+  partition.log_start = Offset(response.log_start_offset);
   partition.log_end = std::max(partition.log_end, Offset(response.base_offset));
   auto& chunks = partition.unacknowledged;
   while (!chunks.empty() && chunks.front().to <= partition.log_end) chunks.pop_front();

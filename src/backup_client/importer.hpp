@@ -21,7 +21,7 @@ struct ImportedPartition {
 
   TopicPartition target = {};
   TopicId topic_id = {};
-  Offset log_end = no_offset;  // as its leader last acknowledged it
+  Offset log_start = no_offset, log_end = no_offset;  // as its leader last reported them
   std::optional<backup::PlainLog> log = {};
   std::deque<Unacknowledged> unacknowledged = {};
 };

@@ -28,13 +28,23 @@ class PackPruner {
       if (!replaces) continue;
       CO_TRY(co_await discard(one.sources));
     }
+    std::vector<std::pair<ListedPack, Error>> unreadable;
     const auto judge = [&](const ListedPack& pack, const auto& extents) {
       const bool is_known = corrupt.contains(pack.name.text());
-      if (!extents && !is_known) note_problem(extents.error());
+      if (!extents && !is_known && !runtime::is_not_found(extents.error()))
+        unreadable.emplace_back(pack, extents.error());
       pruning_.judge(pack, extents && !is_known ? &*extents : nullptr);
     };
     CO_TRY(co_await repository_.visit_contents(pruning_.examined(), judge));
-    CO_TRY(co_await discard(pruning_.unneeded()));
+    std::vector<ListedPack> unneeded = pruning_.unneeded();
+    for (const auto& [pack, error] : unreadable) {
+      if (pruning_.is_dispensable(pack.name)) {
+        unneeded.push_back(pack);
+      } else {
+        note_problem(error);
+      }
+    }
+    CO_TRY(co_await discard(unneeded));
     const std::vector<backup::Merge> merges = pruning_.merges();
     for (std::size_t i = 0; i < merges.size(); ++i) {
       if (options_.on_progress) options_.on_progress(i, merges.size());

@@ -13,6 +13,7 @@ namespace {
 
 /// Five full packs: a store gives each connection only a part of its rate.
 constexpr std::uint64_t bytes_read_ahead = std::uint64_t{160} << 20;
+constexpr std::ptrdiff_t starts_per_request = 500;
 /// Small packs are imported together.
 constexpr std::uint64_t bytes_per_import = std::uint64_t{16} << 20;
 
@@ -139,7 +140,13 @@ Task<Result<>> RecordRestore::run(std::int64_t advance, OnProgress on_progress) 
     CO_TRY(required(job.imported.log).finish(advance));
   }
   CO_TRY(co_await importer_.flush(all));
+  CO_TRY(co_await importer_.flush(all));  // without chunks, it reads the bounds of each log
   for (const Job& job : jobs_) {
+    if (job.imported.log_start > job.copy.start) {
+      co_return invalid(fmt::format(
+          "another client has deleted the records of {} below offset {}; delete the topic",
+          job.imported.target, job.imported.log_start));
+    }
     if (job.imported.log_end == job.copy.end + advance) continue;
     co_return invalid(fmt::format("{} ends at offset {} instead of {}; delete the topic",
                                   job.imported.target, job.imported.log_end,
@@ -223,21 +230,26 @@ Task<Result<>> RecordRestore::set_log_starts() {
     if (job.copy.start > Offset(0)) starts[job.imported.target] = job.copy.start;
   }
   client::Cluster& cluster = target_.cluster();
-  const Instant deadline = cluster.api_deadline() + 2 * cluster.options().api_timeout;
+  const Duration timeout = 3 * cluster.options().api_timeout;
+  Instant deadline = cluster.now() + timeout;
   for (client::Backoff backoff(cluster.options()); !starts.empty();) {
-    CO_TRY(const auto results, co_await target_.admin.delete_records(starts));
+    // A broker sets the starts in turn, so a request with thousands would time out.
+    const auto some_end =
+        std::next(starts.begin(), std::min(std::ssize(starts), starts_per_request));
+    std::map<TopicPartition, Offset> some(starts.begin(), some_end);
+    const std::size_t left = starts.size() - some.size();
+    CO_TRY(const auto results, co_await target_.admin.delete_records(std::move(some)));
     for (const auto& [partition, result] : results) {
-      if (result) starts.erase(partition);
+      if (result && starts.erase(partition) > 0) deadline = cluster.now() + timeout;
     }
-    if (starts.empty()) break;
+    if (starts.size() == left) continue;
     const bool is_denied = std::ranges::any_of(results, [](const auto& row) {
       return code_of(row.second) == ErrorCode::topic_authorization_failed;
     });
     if (co_await cluster.pause(backoff, is_denied ? Instant::min() : deadline)) continue;
     co_return invalid(fmt::format(
-        "the log start offset of {} cannot be set; the user needs Delete on the topic, and all its "
-        "replicas must respond",
-        starts.begin()->first));
+        "the log start offset of {} cannot be set; {}", starts.begin()->first,
+        is_denied ? "the user needs Delete on the topic" : "all its replicas must respond"));
   }
   co_return Result<>();
 }

@@ -8,6 +8,7 @@
 
 #include "record_restore.hpp"
 #include "settings_restore.hpp"
+#include "source.hpp"
 
 namespace cairn::backup_client {
 
@@ -33,8 +34,7 @@ class Restore {
     CO_TRY(co_await records.check());
     for (const PlannedTopic& topic : plan().topics)
       result_.bytes[topic.source] = records.bytes_of(topic.source);
-    CO_TRY(backup::plan_retention(request(), result_.point, plan(), records.oldest(),
-                                  repository_.shard().clock().wall()));
+    CO_TRY(plan_retention(records));
     CO_TRY(co_await create_topics(client::Admin::Effect::validate_only));
     SpaceWatch space(target_, request(), plan());
     CO_TRY(co_await plan_space(space, records.sizes(), facts.brokers));
@@ -53,6 +53,7 @@ class Restore {
           "a broker before Cairn 0.5.0 has rejected the transaction markers, so the position of a "
           "librdkafka consumer stays below the log end until a record is produced");
     }
+    CO_TRY(co_await review_retention(records));
     CO_TRY(co_await restore_settings());
     CO_TRY(co_await end_imports());
     result_.has_incomplete_topics = false;
@@ -112,12 +113,22 @@ class Restore {
     const std::uint64_t last = repository_.points().rbegin()->first;
     const std::optional<std::int64_t> time = request().at;
     if (!time) co_return last;
+    const std::int64_t soon = to_timestamp(repository_.shard().clock().wall()) + 60'000;
+    if (*time > soon)
+      plan().notes.push_back(
+          fmt::format("{} is in the future; check the time zone of --at", utc_text(*time)));
     CO_TRY(const std::uint64_t newest, co_await repository_.point_at(*time));
     const Result<backup::StoredPoint> next = co_await repository_.read_point(newest + 1);
     if (!next && !is_damage(next.error())) co_return std::unexpected(next.error());
     if (!next && newest != last) {
       plan().notes.push_back(fmt::format(
           "point {} may be closer to that time, but it is pruned or damaged", newest + 1));
+    }
+    if (next && next->header.time > soon) {
+      plan().notes.push_back(
+          fmt::format("point {} has a time in the future, so it and later ones may be closer to "
+                      "that time; choose one with --point",
+                      newest + 1));
     }
     co_return newest;
   }
@@ -146,6 +157,19 @@ class Restore {
     if (number >= repository_.points().begin()->first)
       co_return co_await repository_.read_point(number);
     co_return invalid(fmt::format("the restore needs point {}, which was pruned", number));
+  }
+
+  Result<> plan_retention(const RecordRestore& records) {
+    return backup::plan_retention(request(), result_.point, plan(), records.oldest(),
+                                  repository_.shard().clock().wall());
+  }
+
+  /// Records also expire during a long import.
+  Task<Result<>> review_retention(const RecordRestore& records) {
+    CO_TRY(plan_retention(records));
+    if (!request().extends_retention) co_return Result<>();
+    SettingsRestore settings(target_, result_.point.state, plan(), client::Admin::Effect::real);
+    co_return co_await settings.restore_inherited();
   }
 
   Task<Result<>> plan_space(SpaceWatch& watch, backup::PartitionBytes sizes, int brokers) {
@@ -206,14 +230,20 @@ class Restore {
   }
 
   /// Each topic must carry this restore's mark, or it is another's that was created meanwhile.
+  /// Every broker must know it, because a coordinator that still knows a deleted topic of that name
+  /// would remove the restored offsets with that one.
   Task<Result<>> await_topics() {
     client::Cluster& cluster = target_.cluster();
     cluster.follow_all();
+    Source source(cluster);
     const Instant deadline = cluster.api_deadline();
     for (client::Backoff backoff(cluster.options());;) {
       CO_TRY(const backup::TargetFacts facts, co_await examine_target());
       CO_TRY(co_await cluster.refresh(deadline));
+      CO_TRY(const backup::ClusterView view, co_await source.survey({}));
       const auto missing = std::ranges::find_if(plan().topics, [&](const PlannedTopic& topic) {
+        const auto viewed = view.topics.find(topic.target);
+        if (viewed == view.topics.end() || !view.is_agreed(viewed->second)) return true;
         const client::TopicMetadata* known = cluster.metadata().topic(topic.target);
         const auto mark = facts.topics.find(topic.target);
         return known == nullptr || std::ssize(known->partitions) < topic.partitions ||
@@ -223,9 +253,10 @@ class Restore {
       });
       if (missing == plan().topics.end()) co_return Result<>();
       if (co_await cluster.pause(backoff, deadline)) continue;
-      co_return invalid(fmt::format(
-          "another client has created or deleted the topic {} meanwhile; stop that client",
-          missing->target));
+      co_return invalid(
+          fmt::format("another client has created or deleted the topic {} meanwhile, or a broker's "
+                      "metadata lags; stop that client, or run `cairn doctor`",
+                      missing->target));
     }
   }
 

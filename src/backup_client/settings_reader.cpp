@@ -32,8 +32,11 @@ void take_settings(const protocol::DescribeConfigsResponse::DescribeConfigsResul
     if (!entry.value) continue;
     if (entry.config_source == std::to_underlying(config::ConfigSource::dynamic_topic))
       topic.overrides[entry.name] = *entry.value;
-    if (entry.name == "delete.retention.ms" ||
-        std::ranges::count(backup::inherited_keys, entry.name) > 0)
+    const auto has_it = [&entry](const auto& keys) {
+      return std::ranges::count(keys, entry.name) > 0;
+    };
+    if (has_it(backup::inherited_keys) || has_it(backup::compaction_keys) ||
+        has_it(backup::tiering_keys))
       topic.effective[entry.name] = *entry.value;
   }
 }

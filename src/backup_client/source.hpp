@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The requests with which a writer reads the logs of the cluster that it backs up. Each goes to the
 // leader and epoch of a ClusterView, once; the caller decides what a failure means.
-// Owner: the writer.
+// Owner: the writer, or a restore that waits for its topics.
 #pragma once
 
 #include <cairn/backup/recorder.hpp>

@@ -27,6 +27,7 @@ class Verifier {
     for (const Verification of_packs = result_;;) {
       CO_TRY(co_await check_points(numbers));
       check_renewals();
+      if (depth_ != VerifyDepth::newest_points) check_last_exact();
       if (result_.damaged_points == 0) co_return result_;
       CO_TRY(const bool has_missed, co_await has_missed_a_pack());
       if (has_missed) co_return std::nullopt;
@@ -222,6 +223,16 @@ class Verifier {
   bool is_inside_a_pack() const {
     const ListedPack* const pack = backup::holder_of(read_, point_.header.next_pack);
     return pack != nullptr && pack->name.first() < point_.header.next_pack;
+  }
+
+  /// `prune` keeps that point however old it is, and no gap shows its loss.
+  void check_last_exact() {
+    const std::uint64_t number = newest_.header.last_exact.point;
+    if (number == 0 || repository_.points().contains(number)) return;
+    add_problem(
+        fmt::format("the object points/{:012}, the newest exact point, is missing", number));
+    ++result_.points;
+    ++result_.damaged_points;
   }
 
   /// No restore needs a renewal yet, but the writer must not build on it.

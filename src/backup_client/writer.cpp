@@ -83,7 +83,8 @@ class Writer {
 
   /// After a failure, the last heartbeat remains valid only if the store still has its point.
   Task<> withdraw_claim(Error error) {
-    if (held_.number == 0 || stop_.is_set()) co_return;
+    if (stop_.is_set()) co_return;
+    if (held_.number == 0) co_return co_await withdraw_earlier_claim(std::move(error));
     Result<backup::PointSizes> held = std::unexpected(error);
     if (!is_damage(error)) held = co_await list_chain(repository_, held_);
     if (held || runtime::is_already_there(held.error())) co_return;
@@ -92,10 +93,27 @@ class Writer {
     co_await heartbeats_.send(claims_.withdraw(problem, held.error().message()));
   }
 
+  /// The age of a single run's point raises no finding, so a later run reports its store's failure.
+  Task<> withdraw_earlier_claim(Error error) {
+    const bool is_of_store = is_damage(error) || error.code == ErrorCode::network_exception;
+    if (!options_.runs_once || !is_of_store || !has_reached_cluster_) co_return;
+    const std::optional<backup::Heartbeat> earlier = co_await heartbeats_.read(repository_.url());
+    if (!earlier) co_return;  // a mistyped URL leaves no trace
+    const std::int64_t now = to_timestamp(clock().wall());
+    co_await heartbeats_.send(claims_.withdraw(backup::Problem::unverified, error.message(), now));
+  }
+
+  /// A restart must not end the report of a loss, nor hide that of the whole backup.
+  Task<> resume_claims() {
+    const std::optional<backup::Heartbeat> earlier = co_await heartbeats_.read(repository_.url());
+    if (earlier) claims_.resume(*earlier, first_point_, to_timestamp(clock().wall()));
+  }
+
   /// Begins from the store's newest point, and ends at the first failure.
   Task<Result<>> run_session() {
     client::Cluster& cluster = clients_.cluster();
     CO_TRY(co_await cluster.refresh(cluster.api_deadline()));
+    has_reached_cluster_ = true;
     const std::string cluster_id = cluster.metadata().cluster_id();
     CO_TRY(co_await begin_history(cluster_id));
     co_await note_new_backup();
@@ -105,6 +123,7 @@ class Writer {
         repository_.points().empty() ? 0 : repository_.points().rbegin()->first;
     const std::string loss = backup::loss_at_start(held_.number, last.header.number, newest);
     if (!loss.empty()) held_ = {};
+    if (first_point_ == 0) first_point_ = newest + 1;
     if (last.header.number != newest) {
       CO_TRY(co_await skip_damaged(last, newest));
     }
@@ -112,9 +131,14 @@ class Writer {
     CO_TRY(check_selection(last.state));
     if (!co_await pause(retries_.begin_session(clock().now())) && !options_.runs_once)
       co_return Result<>();
+    CO_TRY(const auto unclaimed, co_await repository_.list_packs_from(last.header.next_pack));
     backup::Recorder recorder(std::move(last), repository_.shard().random()());
+    if (!unclaimed.empty()) recorder.skip_packs_below(unclaimed.back().name.number + 1);
     for (const auto& [partition, copy] : recorder.state().copies) {
       if (replaced.contains(copy.id)) recorder.copy_anew(partition);
+    }
+    if (newest != 0 && recorder.last_point().header.offsets_topic_id.is_zero()) {
+      if (co_await heartbeats_.read(repository_.url())) recorder.note_heartbeat();
     }
     Source source(cluster);
     Copier copier(repository_, source, recorder, options_);
@@ -237,6 +261,7 @@ class Writer {
     ASSERT(last.header.number != 0, "a round has a stored point");
     held_ = backup::chain_of(last);
     heartbeats_.follow(last);
+    if (!std::exchange(has_resumed_, true)) co_await resume_claims();
     const StoreCheck::Depth depth =
         retries_.checks_packs(clock().now()) ? StoreCheck::Depth::packs : StoreCheck::Depth::points;
     const Result<bool> has_exact = co_await check.check(last, depth);
@@ -333,6 +358,8 @@ class Writer {
   HeartbeatSender heartbeats_{clients_, clock(), options_, stop_};
   std::optional<std::string> cluster_id_;  // whose history is begun
   backup::Chain held_;                     // of the last point that this writer has stored
+  std::uint64_t first_point_ = 0;
+  bool has_reached_cluster_ = false, has_resumed_ = false;
   std::set<std::string> reported_;
   std::string failure_;  // that was reported last
 };

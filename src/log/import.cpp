@@ -77,6 +77,13 @@ std::vector<std::size_t> import_parts(BytesView batches, ActiveSegment active,
   return parts;
 }
 
+bool joins_later_records(std::int64_t largest_timestamp, std::int64_t retention_ms,
+                         std::int64_t now_ms) {
+  constexpr std::int64_t two_retention_checks_ms = 600'000;
+  return retention_ms >= 0 && largest_timestamp >= 0 &&
+         now_ms - largest_timestamp - two_retention_checks_ms > retention_ms && !MUTANT("RST9");
+}
+
 bool awaits_first_cleaning(std::optional<Offset> clean_point, const CleaningPolicy& policy,
                            std::int64_t oldest_ms, std::int64_t now_ms) {
   const bool is_cleanable = policy.compact && policy.min_dirty_ratio < 1 &&

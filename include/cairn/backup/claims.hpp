@@ -33,6 +33,8 @@ class Claims {
   Claims(std::string url, std::int64_t interval_ms)
       : beat_{.interval_ms = interval_ms, .url = std::move(url)} {}
 
+  /// Takes over what an earlier writer has reported. `first_point` is this writer's first.
+  void resume(const Heartbeat& earlier, std::uint64_t first_point, std::int64_t now);
   void note_overwrites() { has_overwrites_ = true; }
   /// No point up to `last` is reported as exact any more.
   void distrust(const Point& last) { trusted_from_ = last.header.number + 1; }
@@ -48,7 +50,6 @@ class Claims {
   LastSeen exact_;  // with the time of the last cut that was equal to it
   std::uint64_t trusted_from_ = 0;
   std::string loss_;
-  std::int64_t loss_time_ = 0;
   bool has_overwrites_ = false;
 };
 

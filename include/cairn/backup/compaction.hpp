@@ -13,8 +13,6 @@ using LogSizes = std::map<TopicPartition, std::uint64_t>;
 
 /// A smaller copy is not worth a renewal.
 inline constexpr std::uint64_t least_surplus_bytes = 64 << 10;
-/// A copy without a usable predecessor relies on a delete.retention.ms of at least this.
-inline constexpr std::int64_t assumed_retention_ms = 60'000;
 
 /// Nothing if the topic's settings are unknown.
 std::optional<bool> is_compacted(const Topic& topic);

@@ -26,6 +26,7 @@ struct ViewedTopic {
   TopicId id = {};
   std::int16_t replication_factor = 0;
   std::vector<Leader> leaders = {};  // by partition
+  std::size_t listings = 0;          // the brokers that know it with this ID
 
   bool operator==(const ViewedTopic& other) const {
     return id == other.id && leaders == other.leaders;
@@ -44,6 +45,8 @@ struct ClusterView {
 
   void add(BrokerId from, const protocol::MetadataResponse& response, const Selection& selection);
   bool is_complete() const { return !is_disputed && std::ranges::includes(responded, brokers); }
+  /// False while a broker that has responded lags behind the topic's creation or deletion.
+  bool is_agreed(const ViewedTopic& topic) const { return topic.listings >= responded.size(); }
   /// no_broker if it has none, or that one has not responded.
   Leader leader_of(const TopicPartition& partition) const;
   /// Empty if `later`, a view from after the cut, confirms that this one was current.

@@ -27,6 +27,7 @@ struct Heartbeat {
   std::int64_t interval_ms = 0;  // 0: the writer ran once
   std::string url = {};
   std::map<Problem, std::string> problems = {};  // with details, which may be empty
+  std::int64_t loss_time = 0;                    // of Problem::lost_objects
 
   /// Release 0.4.0 takes the problems for a part of the URL.
   std::string text() const;

@@ -64,7 +64,9 @@ class Pruning {
   /// For each examined pack in turn. `extents` is null if the pack is missing or corrupt.
   void judge(const ListedPack& pack, const std::vector<Extent>* extents);
   const std::vector<ListedPack>& unneeded() const { return unneeded_; }
-  /// REQUIRES: all examined packs are judged.
+  /// Whether the readable packs have all that the points which use this one need. REQUIRES here and
+  /// below: all examined packs are judged.
+  bool is_dispensable(const PackName& unreadable) const;
   std::vector<Merge> merges() const;
 
  private:

@@ -55,6 +55,8 @@ class Recorder {
 
   /// Whether the cluster has lost all its topics, including __consumer_offsets, but not its ID.
   bool is_of_rebuilt_cluster(const ClusterView& view, const std::set<std::string>& hidden) const;
+  /// The cluster has an earlier writer's heartbeat, so it has not lost its groups.
+  void note_heartbeat() { has_heartbeat_ = true; }
   /// Adds new topics and partitions. Only a complete view removes topics, other than `hidden` ones.
   void follow(const ClusterView& view, const std::set<std::string>& hidden);
   void drop_topic(const std::string& name);
@@ -86,6 +88,9 @@ class Recorder {
   /// The sound copies whose renewals were too slow for their tombstones, with the remedy.
   std::vector<std::string> abandoned_renewals() const;
 
+  /// Uses no number below this one, so that `prune` can delete the packs of interrupted writers.
+  /// REQUIRES: no pack is open.
+  void skip_packs_below(std::uint64_t number);
   std::size_t open_bytes() const { return open_pack_.bytes(); }
   /// Nothing if it is empty. The caller stores it before the next point.
   std::optional<BuiltPack> close_pack(Bytes spare = {});
@@ -110,8 +115,7 @@ class Recorder {
   LastSeen last_stored() const;
   void note_divergence(const TopicPartition& partition, const Copy& copy, WallTime now);
   void check_predecessor(const TopicPartition& partition, Offset target, WallTime now);
-  std::int64_t needed_retention(const std::string& topic, const Copy& copy, std::int64_t assumed_ms,
-                                WallTime now) const;
+  std::int64_t needed_retention(const std::string& topic, const Copy& copy, WallTime now) const;
   Result<> extend(const TopicPartition& partition, Copy& copy, const TakenBatches& taken,
                   WallTime now);
   Result<> absorb(const TopicPartition& partition, Copy& copy, BytesView batches, Offset to);
@@ -125,6 +129,7 @@ class Recorder {
   CopyId next_copy_;
   std::uint64_t next_pack_;
   TopicId offsets_topic_id_, transactions_topic_id_;
+  bool has_heartbeat_ = false;
   PackBuilder open_pack_;
   std::set<TopicPartition> outdated_;
   std::set<TopicPartition> diverged_;  // of those, the ones whose log lacks the copy's end

@@ -27,7 +27,7 @@ struct Topic {
   std::int16_t replication_factor = 0;
   bool has_settings = false;  // false: they could not be read
   Settings overrides = {};
-  Settings effective = {};  // of inherited_keys and delete.retention.ms
+  Settings effective = {};  // of the keys below
 
   auto fields(this auto& self) {
     return std::tie(self.id, self.partitions, self.replication_factor, self.has_settings,
@@ -37,9 +37,18 @@ struct Topic {
 };
 
 /// Topic keys whose broker defaults decide which records a topic keeps and accepts.
-inline constexpr const char* inherited_keys[] = {"cleanup.policy",        "max.message.bytes",
-                                                 "min.compaction.lag.ms", "message.timestamp.type",
-                                                 "retention.bytes",       "retention.ms"};
+inline constexpr const char* inherited_keys[] = {"cleanup.policy",
+                                                 "max.message.bytes",
+                                                 "message.timestamp.after.max.ms",
+                                                 "message.timestamp.before.max.ms",
+                                                 "message.timestamp.type",
+                                                 "retention.bytes",
+                                                 "retention.ms",
+                                                 "segment.ms"};
+inline constexpr const char* compaction_keys[] = {"delete.retention.ms", "max.compaction.lag.ms",
+                                                  "min.cleanable.dirty.ratio",
+                                                  "min.compaction.lag.ms"};
+inline constexpr const char* tiering_keys[] = {"local.retention.bytes", "local.retention.ms"};
 
 /// How far a partition has been read. Times are in ms since 1970.
 struct Copy {
@@ -60,13 +69,14 @@ struct Copy {
   std::int64_t absent_offsets = 0;    // below `end`, without a record; valid if `bytes` is known
   /// Not 0: it may lack tombstones, because delete.retention.ms was less than this value.
   std::int64_t needed_retention = 0;
+  bool was_compacted = false;  // its topic, at some time since it began
 
   bool may_lack_tombstones() const { return needed_retention != 0 && start < end; }
   auto fields(this auto& self) {
     return std::tie(self.id, self.start, self.end, self.epoch, self.last_checksum, self.exact_from,
                     self.begun, self.has_caught_up, self.first_pack, self.next_pack,
                     self.open_transactions, self.bytes, self.first_bytes, self.has_unreported_bytes,
-                    self.absent_offsets, self.needed_retention);
+                    self.absent_offsets, self.needed_retention, self.was_compacted);
   }
   bool operator==(const Copy&) const = default;
 };

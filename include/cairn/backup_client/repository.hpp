@@ -33,6 +33,9 @@ class Repository {
 
   /// With its endpoint, because two stores may have buckets of the same name.
   std::string url() const;
+  bool is_folder() const {
+    return std::holds_alternative<config::FolderLocation>(location_.location);
+  }
   runtime::Shard& shard() { return shard_; }
 
   /// Fails if there is none.

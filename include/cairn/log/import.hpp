@@ -28,6 +28,11 @@ Result<std::size_t> first_to_import(BytesView batches, Offset log_end);
 std::vector<std::size_t> import_parts(BytesView batches, ActiveSegment active,
                                       const RollLimits& limits, bool is_compacted);
 
+/// Whether an imported segment must not roll by time. The source still had its long expired
+/// records, so they shared a segment with later ones, whose first batch the backup may lack.
+bool joins_later_records(std::int64_t largest_timestamp, std::int64_t retention_ms,
+                         std::int64_t now_ms);
+
 /// The clean point of a compacted log from its import until its first cleaning.
 inline constexpr Offset imported_clean_point{0};
 

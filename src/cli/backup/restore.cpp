@@ -75,6 +75,8 @@ void write_restoration(const backup_client::Restoration& restoration, bool is_dr
 
 const char* remains_after(const backup_client::Restoration& restoration, const Error& error) {
   if (!restoration.has_incomplete_topics) return "No topic was created.";
+  if (error.code == ErrorCode::policy_violation)
+    return "Another restore may have completed the topics; `cairn doctor` names incomplete ones.";
   return backup_client::is_damage(error)
              ? "Clients cannot use the incomplete topics. Repeat the command if you can repair the "
                "object. Otherwise delete them, and restore another point."

@@ -271,7 +271,12 @@ log::RollReason PartitionLog::roll_due(const PendingAppend& append, const Run& r
       .bytes = static_cast<std::int64_t>(append.view().size()),
       .max_timestamp = append.max_timestamp,
       .max_offset = std::max(run.next_offset, append.first) + (append.offsets - 1)};
-  return log::should_roll(state, incoming, options().roll, environment_.now_ms());
+  const std::int64_t now_ms = environment_.now_ms();
+  const log::RollReason reason = log::should_roll(state, incoming, options().roll, now_ms);
+  const bool joins = reason == log::RollReason::time && options().is_importing &&
+                     log::joins_later_records(segment.max_timestamp.timestamp,
+                                              options().retention.retention_ms, now_ms);
+  return joins ? log::RollReason::none : reason;
 }
 
 bool PartitionLog::fits(const PendingAppend& append, const Run& run) const {

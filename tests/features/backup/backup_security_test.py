@@ -68,7 +68,7 @@ def test_acls_quotas_users_and_settings_return_with_the_manuals_permissions(clus
         for listing in (("quota", "list"), ("config", "get", "broker", "default"), ("config", "get", "group", "workers")):
             assert admin(*listing) == cli(*listing)
     cli("acl", "deny", "--principal", "copier", "--operation", "All", "--topic", "private")
-    assert "an ACL on private denies" in refusal(copier, "backup", "run", backup.url, "--once", code=3)
+    assert "may hide from the user (private)" in refusal(copier, "backup", "run", backup.url, "--once", code=3)
     backup.once("--exclude", "private")
 
 

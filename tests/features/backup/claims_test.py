@@ -207,3 +207,33 @@ def test_list_says_that_it_has_not_checked_the_records_and_misses_the_newest_pac
     assert "not checked" in cli("backup", "list", backup.url) and backup.listed()["notes"] == []
     backup.files("packs")[-1].unlink()
     assert "packs/000000000002-* is missing" in backup.listed()["notes"][0]
+
+
+def test_a_loss_is_still_reported_after_the_next_run(cli, operator, backup):
+    fill(cli, backup, 2)
+    backup.files("packs")[0].unlink()
+    for _ in range(2):
+        backup.once()
+        operator.expect("", "backup_damaged", "is missing")
+
+
+def test_a_single_run_reports_a_store_that_has_vanished(cli, operator, folder):
+    volume = folder / "volume"
+    backup = Backup(cli, volume / "backup")
+    refusal(cli, "backup", "run", backup.url, "--once")
+    operator.expect_none(tolerates=lambda finding: finding["severity"] == "info")
+    volume.mkdir()
+    fill(cli, backup, 1)
+    shutil.rmtree(volume)
+    refusal(cli, "backup", "run", backup.url, "--once")
+    operator.expect("", "backup_damaged", "does not exist")
+    volume.mkdir()
+    backup.once()
+    operator.expect("", "backup_damaged", "all earlier points are missing")
+
+
+def test_a_cluster_that_had_no_group_is_not_taken_for_a_rebuilt_one(cli, backup):
+    fill(cli, backup, 1)
+    cli("topic", "delete", "t")
+    cli("restore", backup.url)
+    backup.once()

@@ -154,3 +154,20 @@ def test_a_target_without_tiered_storage_is_named(cluster, node, folder, target)
     backup.once()
     assert "--config remote.storage.enable=false" in refusal(target, "restore", backup.url)
     assert "--replication-factor change" in refusal(target, "restore", backup.url, "-c", "remote.storage.enable=false", "-c", "segment.ms=x")
+
+
+@pytest.mark.cluster(log_retention_check_interval_ms=NEVER_MS, log_initial_task_delay_ms=NEVER_MS)
+def test_old_records_stay_with_the_later_ones_of_their_segment(node, cli, backup):
+    """The source's segment has not rolled, because its trimmed first batch is new."""
+    cli("topic", "create", "t", "-c", f"segment.ms={HOUR_MS}", "-c", f"retention.ms={HOUR_MS}")
+    now = int(time.time() * 1000)
+    write_at(node, "t", [now, now - 5 * HOUR_MS, now - 5 * HOUR_MS, now])
+    cli("topic", "trim", "t", "--before", 1)
+    backup.once()
+    with temporary_cluster(1, log_retention_check_interval_ms=100, log_initial_task_delay_ms=0) as cluster:
+        target = Cli(cluster.bootstrap)
+        target("restore", backup.url)
+        target("topic", "create", "pass", "-c", "retention.ms=1")
+        target("produce", "pass", stdin="x\n")
+        wait_until(lambda: bounds(target, "pass") == [(1, 1)], "a pass of retention")
+        assert bounds(target, "t") == [(1, 4)]

@@ -84,6 +84,15 @@ TEST_F(Backup, distrusts_an_isolated_leader_B3) {
   EXPECT_NE(later.why_outdated(grown), "") << "a commit may name the topic that the cut lacks";
 }
 
+TEST_F(Backup, distrusts_a_broker_that_lags_behind_a_deletion_B10) {
+  protocol::MetadataResponse without_topics = metadata_with(1, 5);
+  without_topics.topics.clear();
+  ClusterView lagging;
+  lagging.add(BrokerId(1), metadata_with(1, 5), {});
+  lagging.add(BrokerId(2), without_topics, {});
+  EXPECT_THAT(lagging.why_outdated(lagging), testing::HasSubstr("not all brokers know orders"));
+}
+
 TEST_F(Backup, applies_the_offsets_of_a_transaction_at_its_commit_B6) {
   using enum record::ControlType;
   take(offsets_log, {commit_at(0, 10), commit_at(1, 20, 7), commit_at(2, 30, 8)}, 3);

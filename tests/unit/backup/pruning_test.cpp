@@ -168,6 +168,18 @@ TEST_F(Prune, restores_from_overlapping_merges_and_their_remains) {
   }
 }
 
+TEST_F(Prune, deletes_the_packs_of_an_interrupted_writer_although_no_later_one_writes_any) {
+  const Point point = write("a");
+  take(orders, {batch_of(1, "b")}, 2);
+  store_pack();
+  recorder = Recorder(point, 2);
+  recorder.skip_packs_below(3);
+  const Point idle = store_point();
+  prune(keeping({point, idle}));
+  EXPECT_EQ(packs.size(), 1U);
+  EXPECT_EQ(restored(write("c")), values_of("ac"));
+}
+
 TEST_F(Prune, keeps_the_records_of_a_renewal_PRN1) {
   Point point = write("ab");
   point.state.renewals[orders] = point.state.copies.at(orders);
@@ -216,6 +228,21 @@ TEST_F(Prune, merges_nothing_while_a_needed_pack_is_not_listed_PRN5) {
   const KeptPoints kept = keeping({write("b")});
   remove(listed(packs[1]));
   EXPECT_TRUE(judged(kept, unlimited).merges().empty());
+}
+
+TEST_F(Prune, deletes_a_corrupt_pack_only_if_the_others_suffice_PRN7) {
+  const Point needing = write("ab");
+  recorder.note_starts({{orders, Offset(1)}}, now);
+  const Point trimmed = store_point();
+  const auto is_dispensable = [this](const Point& point) {
+    Pruning pruning(keeping({point}), {listed(packs[0]), listed(packs[1])}, Erasure::all, 0);
+    const std::vector<Extent> extents = contents_of(packs[1]);
+    pruning.judge(listed(packs[0]), nullptr);
+    pruning.judge(listed(packs[1]), &extents);
+    return pruning.is_dispensable(packs[0].name);
+  };
+  EXPECT_FALSE(is_dispensable(needing));
+  EXPECT_TRUE(is_dispensable(trimmed));
 }
 
 TEST_F(Prune, ends_a_merged_pack_at_each_kept_point_PRN6) {

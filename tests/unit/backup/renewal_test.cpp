@@ -56,6 +56,17 @@ class Renewal : public Backup {
 
 }  // namespace
 
+TEST_F(Renewal, follows_the_end_of_compaction_once) {
+  take(orders, {batch_of(0, "x"), batch_of(1, "a")}, 2);
+  store_point();
+  EXPECT_FALSE(renews_at_size(std::nullopt));
+  recorder.state().topics.at(orders.topic).effective["cleanup.policy"] = "delete";
+  ASSERT_TRUE(renews_at_size(std::nullopt));
+  renew({batch_of(1, "a")});
+  EXPECT_EQ(restored(store_point()), (Values{{1, "a"}}));
+  EXPECT_FALSE(renews_at_size(std::nullopt));
+}
+
 TEST_F(Renewal, grows_beside_the_copy_and_survives_a_new_session) {
   take(orders, {batch_of(0, "x"), batch_of(1, "a"), batch_of(2, "b")}, 3);
   renew_by_age();
@@ -118,6 +129,13 @@ TEST_F(Renewal, replaces_no_copy_if_it_may_lack_a_tombstone_CPY2) {
   renew_slowly(batch_of(0, "a"), batch_of(3, "d"));
   EXPECT_EQ(restored(store_point()), (Values{{0, "a"}, {3, "d"}}));
   EXPECT_THAT(recorder.abandoned_renewals(), IsEmpty());
+}
+
+TEST_F(Renewal, distrusts_a_first_copy_as_soon_as_it_outlasts_the_tombstones) {
+  take(orders, {batch_of(0, "ab")}, 4);
+  now += 2s;
+  take(orders, {batch_of(3, "d")}, 4);
+  EXPECT_THAT(recorder.doubtful_copies(), ElementsAre(HasSubstr("at least 60000")));
 }
 
 TEST_F(Renewal, confirms_a_slow_first_copy_with_old_gaps) {

@@ -38,7 +38,7 @@ TEST(RestorePlan, renames_a_topic_with_its_offsets_and_portable_settings) {
   const PlannedTopic& topic = plan.topics.at(0);
   EXPECT_EQ(topic.replication_factor, 2);
   EXPECT_EQ(topic.settings,
-            (Settings{{"cairn.import", "orders:7:0:00000000:00000000:c"}, {"segment.ms", "9000"}}));
+            (Settings{{"cairn.import", "orders:7:0:a7d734bb:3b7e8d80:c"}, {"segment.ms", "9000"}}));
   EXPECT_EQ(plan.groups, (OffsetsByGroup{{"billing", {{{"copy", {}}, {Offset(4)}}}}}));
 }
 
@@ -61,6 +61,30 @@ TEST(RestorePlan, does_not_continue_an_import_with_other_settings) {
   const RestoreRequest request{.overrides = {{"retention.ms", "-1"}}};
   EXPECT_THAT(refusal_of(plan_restore(request, point_with_orders(), target)),
               HasSubstr("another --config"));
+}
+
+TEST(RestorePlan, continues_only_the_same_request_from_the_same_backup_RST8) {
+  Point point = point_with_orders();
+  const RestoreRequest request{.selection = {{"orders"}}, .point = 7};
+  const RestorePlan plan = plan_restore(request, point, {}).value();
+  const TargetFacts target{.topics = {{"orders", plan.topics.at(0).settings.at("cairn.import")}}};
+  EXPECT_TRUE(plan_restore(request, point, target));
+  EXPECT_EQ(resumed_point(request, target, "c"), 7U);
+  EXPECT_FALSE(resumed_point({}, target, "c")) << "all other topics would get that old point";
+  ++point.checksum;
+  EXPECT_THAT(refusal_of(plan_restore(request, point, target)), HasSubstr("or URL"));
+}
+
+TEST(RestorePlan, creates_a_topic_with_the_retention_that_its_local_retention_needs) {
+  Point point = point_with_orders();
+  Topic& topic = point.state.topics.at("orders");
+  topic.overrides = {{"local.retention.ms", "2000000000"}};
+  topic.effective = {{"retention.ms", "9000000000"}, {"max.compaction.lag.ms", "5"}};
+  const PlannedTopic planned = plan_restore({}, point, {}).value().topics.at(0);
+  EXPECT_EQ(planned.settings.at("retention.ms"), "9000000000");
+  EXPECT_EQ(planned.setting("max.compaction.lag.ms"), "");
+  topic.effective["cleanup.policy"] = "compact";
+  EXPECT_EQ(plan_restore({}, point, {})->topics.at(0).setting("max.compaction.lag.ms"), "5");
 }
 
 TEST(RestorePlan, names_a_group_that_has_members) {

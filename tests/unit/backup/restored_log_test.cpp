@@ -86,6 +86,13 @@ TEST(RestoredLog, rolls_by_the_time_of_its_records_after_a_trimmed_start) {
               ElementsAre(gap + one, 3 * one));
 }
 
+TEST(RestoredLog, keeps_long_expired_records_with_later_ones_RST9) {
+  constexpr std::int64_t hour = 3'600'000;
+  EXPECT_TRUE(log::joins_later_records(0, hour, 2 * hour));
+  EXPECT_FALSE(log::joins_later_records(0, hour, hour + 60'000));
+  EXPECT_FALSE(log::joins_later_records(0, -1, 2 * hour));
+}
+
 TEST(RestoredLog, is_compacted_before_retention_applies_RST1) {
   const log::CleaningPolicy policy{.compact = true};
   EXPECT_TRUE(log::awaits_first_cleaning(log::imported_clean_point, policy, 0, 0));

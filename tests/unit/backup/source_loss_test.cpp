@@ -40,6 +40,29 @@ TEST_F(SourceLoss, names_the_last_point_of_a_wiped_partition_CPY5) {
   EXPECT_EQ(store_point_and_reload().size(), 1U);
 }
 
+TEST_F(SourceLoss, takes_a_gap_for_a_loss_unless_the_topic_is_compacted_CPY9) {
+  const Bytes later = batch_of(5, "f"), last = batch_of(9, "j");
+  Settings& settings = recorder.state().topics.at(orders.topic).effective;
+  settings["cleanup.policy"] = "compact";
+  EXPECT_THAT(losses_after({.high_watermark = Offset(6), .records = later}), testing::IsEmpty());
+  take(orders, {later}, 6);
+  store_point();
+  settings["cleanup.policy"] = "delete";
+  EXPECT_THAT(losses_after({.high_watermark = Offset(10), .records = last}), testing::SizeIs(1));
+}
+
+TEST_F(SourceLoss, probes_every_prefix_and_every_topic_of_an_acl) {
+  constexpr std::int8_t topic = 2, literal = 3, prefixed = 4, read = 3, allow = 3;
+  recorder.state().acls[{topic, literal, read, allow, "prod.secret"}] = true;
+  recorder.state().acls[{topic, prefixed, read, allow, "prod.eu."}] = true;
+  recorder.state().acls[{topic, literal, read, allow, "other"}] = true;
+  HiddenTopics hidden;
+  const auto probes = hidden.begin_probe(recorder.state(), view, {.included = {"prod.*"}}, {});
+  hidden.note_denied({probes.begin(), probes.end()});
+  EXPECT_THAT(hidden.omissions(),
+              testing::ElementsAre(testing::HasSubstr("(prod.*, prod.eu.*, prod.secret)")));
+}
+
 TEST_F(SourceLoss, names_the_exact_point_before_an_inexact_one) {
   recorder.note_stored(recorder.encode_next({.kind = PointKind::inexact}));
   EXPECT_THAT(losses_after({.diverges = true}),

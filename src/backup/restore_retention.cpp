@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the target's retention will do to the records of a restore.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <cairn/backup/restore_plan.hpp>
+#include <cairn/base/mutant.hpp>
+#include <cairn/base/text.hpp>
+
+namespace cairn::backup {
+namespace {
+
+constexpr std::int64_t hour_ms = 3'600'000, day_ms = 24 * hour_ms;
+
+/// -1 if no record expires.
+std::int64_t retention_of(const PlannedTopic& topic) {
+  const std::string key = "cleanup.policy";
+  const bool has_policy = topic.settings.contains(key) || topic.inherited.contains(key);
+  if (has_policy && !topic.setting(key).contains("delete")) return -1;
+  return text::parse_integer(topic.setting("retention.ms")).value_or(7 * day_ms);
+}
+
+/// Of the time that a topic's unexpired records spanned at the point: more than half has expired
+/// since, or more than a tenth that is longer than an hour.
+bool has_lost_much(const Point& point, const std::string& source, std::int64_t oldest,
+                   std::int64_t expired_before) {
+  const Topic& topic = point.state.topics.at(source);
+  const PlannedTopic original{.settings = topic.overrides, .inherited = topic.effective};
+  const std::int64_t retention = retention_of(original);
+  const std::int64_t time = std::max<std::int64_t>(point.header.time, 0);
+  const std::int64_t from = retention < 0 ? oldest : std::max(oldest, time - retention);
+  const std::int64_t lost = expired_before - from, span = time - from;
+  return lost > 0 && (lost > span / 2 || (lost > span / 10 && lost > hour_ms)) && !MUTANT("RST7");
+}
+
+}  // namespace
+
+Result<> plan_retention(const RestoreRequest& request, const Point& point, RestorePlan& plan,
+                        const std::map<std::string, std::int64_t>& oldest, WallTime now) {
+  std::vector<std::string> expired, mostly_expired;
+  for (PlannedTopic& topic : plan.topics) {
+    const std::int64_t retention = retention_of(topic);
+    const auto time = oldest.find(topic.source);
+    if (retention < 0 || time == oldest.end() || time->second < 0) continue;
+    const std::int64_t age = to_timestamp(now) - time->second;
+    if (age <= retention) continue;
+    if (!request.extends_retention) {
+      expired.push_back(topic.source);
+      if (has_lost_much(point, topic.source, time->second, to_timestamp(now) - retention))
+        mostly_expired.push_back(topic.source);
+      continue;
+    }
+    // As an inherited key, it is also set on a topic from an interrupted run.
+    const std::string longer = fmt::to_string((age / day_ms + 2) * day_ms);
+    topic.settings["retention.ms"] = topic.inherited["retention.ms"] = longer;
+    plan.notes.push_back(fmt::format(
+        "{0}: retention.ms is raised from {1} to {2}; undo that with `cairn config set topic {0} "
+        "retention.ms={1}`",
+        topic.target, retention, longer));
+  }
+  if (!mostly_expired.empty() && !request.allows_expired) {
+    return invalid(fmt::format(
+        "many records of {} have become older than retention.ms since the point, so the brokers "
+        "would delete them soon after the restore; raise retention.ms with --extend-retention, or "
+        "add --allow-expired",
+        some_of(mostly_expired)));
+  }
+  if (!expired.empty()) {
+    std::string note = fmt::format(
+        "records of {} are older than retention.ms, and the brokers will delete them as the source "
+        "would; --extend-retention keeps them",
+        some_of(expired));
+    if (std::ranges::count(plan.notes, note) == 0) plan.notes.push_back(std::move(note));
+  }
+  return {};
+}
+
+void note_oversized(RestorePlan& plan, const std::map<TopicPartition, std::int64_t>& sizes) {
+  std::vector<std::string> oversized;
+  for (const PlannedTopic& topic : plan.topics) {
+    const std::string policy = topic.setting("cleanup.policy");
+    const std::int64_t limit = text::parse_integer(topic.setting("retention.bytes")).value_or(-1);
+    if (!policy.contains("compact") || !policy.contains("delete") || limit < 0) continue;
+    const auto first = sizes.lower_bound({topic.target, PartitionIndex(0)});
+    const auto last = sizes.upper_bound({topic.target, PartitionIndex(INT32_MAX)});
+    if (std::any_of(first, last, [&](const auto& row) { return row.second > limit; }))
+      oversized.push_back(topic.target);
+  }
+  if (oversized.empty()) return;
+  plan.notes.push_back(fmt::format(
+      "the copy of {} exceeds retention.bytes until it is compacted; retention waits for that, but "
+      "brokers before Cairn 0.5.0 need --config retention.bytes=-1",
+      some_of(oversized)));
+}
+
+}  // namespace cairn::backup
