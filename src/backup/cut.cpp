@@ -35,7 +35,7 @@ void ClusterView::add(BrokerId from, const protocol::MetadataResponse& response,
   for (const auto& broker : response.brokers) brokers.insert(BrokerId(broker.node_id));
   for (const auto& listed : response.topics) {
     const std::string name = listed.name.value_or("");
-    has_share_groups |= name == "__share_group_state";
+    has_share_groups |= name == shares_topic;
     const bool is_wanted =
         name == offsets_topic || name == transactions_topic || selection.contains(name);
     if (!is_wanted || listed.partitions.empty()) continue;

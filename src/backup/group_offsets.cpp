@@ -42,7 +42,10 @@ Result<> replay_offset(OffsetKey key, const record::RecordView& one, OffsetRows&
   if (load_big_endian<std::int16_t>(one.key->data()) > last_offset_commit_type) return {};
   TRY(const group::ParsedRecord parsed, group::parse_record(*one.key, one.value));
   const auto* commit = std::get_if<group::OffsetCommitted>(&parsed);
-  if (commit == nullptr || is_heartbeat_group(commit->group)) return {};
+  if (commit == nullptr) return {};
+  if (is_heartbeat_group(commit->group) && commit->offset &&
+      Heartbeat::parse(commit->offset->metadata))
+    return {};
   key.group = commit->group;
   key.partition = commit->partition;
   if (commit->offset) {

@@ -32,6 +32,16 @@ void note_batch(const record::BatchView& batch, Copy& copy, Extent& extent) {
     extent.oldest = batch.max_timestamp();
 }
 
+/// Whether the partition was added to a topic that `before` has. It then began at offset 0, unlike
+/// a new topic, which may have been restored.
+bool is_added(const State& before, const State& now, const TopicPartition& partition) {
+  const auto earlier = before.topics.find(partition.topic),
+             topic = now.topics.find(partition.topic);
+  return earlier != before.topics.end() && topic != now.topics.end() &&
+         earlier->second.id == topic->second.id &&
+         partition.partition.value() >= earlier->second.partitions;
+}
+
 template <class Value>
 void erase_partitions(std::map<TopicPartition, Value>& rows, std::string_view topic) {
   auto row = rows.lower_bound({std::string(topic), PartitionIndex(0)});
@@ -136,6 +146,8 @@ void Recorder::note_starts(const Offsets& starts, WallTime now) {
     const bool is_outdated = outdated_.erase(partition) > 0;
     const bool has_diverged = diverged_.erase(partition) > 0;
     if (known == nullptr) {
+      if (start > Offset(0) && is_added(last_.state, state_, partition))
+        add_loss(next_copy_++, {partition, Offset(0), start, to_timestamp(now)}, state_.losses);
       begin_copy(partition, start, now);
       continue;
     }

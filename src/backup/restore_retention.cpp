@@ -13,11 +13,15 @@ namespace {
 
 constexpr std::int64_t hour_ms = 3'600'000, day_ms = 24 * hour_ms;
 
-/// -1 if no record expires.
-std::int64_t retention_of(const PlannedTopic& topic) {
+bool deletes_records(const PlannedTopic& topic) {
   const std::string key = "cleanup.policy";
   const bool has_policy = topic.settings.contains(key) || topic.inherited.contains(key);
-  if (has_policy && !topic.setting(key).contains("delete")) return -1;
+  return !has_policy || topic.setting(key).contains("delete");
+}
+
+/// -1 if no record expires.
+std::int64_t retention_of(const PlannedTopic& topic) {
+  if (!deletes_records(topic)) return -1;
   return text::parse_integer(topic.setting("retention.ms")).value_or(7 * day_ms);
 }
 
@@ -77,21 +81,29 @@ Result<> plan_retention(const RestoreRequest& request, const Point& point, Resto
 }
 
 void note_oversized(RestorePlan& plan, const std::map<TopicPartition, std::int64_t>& sizes) {
-  std::vector<std::string> oversized;
+  std::vector<std::string> compacted, others;
   for (const PlannedTopic& topic : plan.topics) {
-    const std::string policy = topic.setting("cleanup.policy");
     const std::int64_t limit = text::parse_integer(topic.setting("retention.bytes")).value_or(-1);
-    if (!policy.contains("compact") || !policy.contains("delete") || limit < 0) continue;
+    if (!deletes_records(topic) || limit < 0) continue;
     const auto first = sizes.lower_bound({topic.target, PartitionIndex(0)});
     const auto last = sizes.upper_bound({topic.target, PartitionIndex(INT32_MAX)});
     if (std::any_of(first, last, [&](const auto& row) { return row.second > limit; }))
-      oversized.push_back(topic.target);
+      (topic.setting("cleanup.policy").contains("compact") ? compacted : others)
+          .push_back(topic.target);
   }
-  if (oversized.empty()) return;
-  plan.notes.push_back(fmt::format(
-      "the copy of {} exceeds retention.bytes until it is compacted; retention waits for that, but "
-      "brokers before Cairn 0.5.0 need --config retention.bytes=-1",
-      some_of(oversized)));
+  if (!compacted.empty()) {
+    plan.notes.push_back(
+        fmt::format("the copy of {} exceeds retention.bytes until it is compacted; retention waits "
+                    "for that, but "
+                    "brokers before Cairn 0.5.0 need --config retention.bytes=-1",
+                    some_of(compacted)));
+  }
+  if (!others.empty()) {
+    plan.notes.push_back(
+        fmt::format("{} exceeds retention.bytes, so the brokers may delete the oldest records, as "
+                    "the source would; --config retention.bytes=-1 keeps them",
+                    some_of(others)));
+  }
 }
 
 }  // namespace cairn::backup

@@ -17,7 +17,7 @@ bool matches(std::string_view entry, std::string_view topic) {
 }
 
 bool Selection::contains(std::string_view topic) const {
-  constexpr std::string_view internal[] = {offsets_topic, transactions_topic, "__share_group_state",
+  constexpr std::string_view internal[] = {offsets_topic, transactions_topic, shares_topic,
                                            config::remote_metadata_topic, "__cluster_metadata"};
   const auto names_it = [topic](std::string_view entry) { return matches(entry, topic); };
   return std::ranges::none_of(internal, names_it) && std::ranges::none_of(excluded, names_it) &&

@@ -5,6 +5,7 @@
 
 #include <deque>
 
+#include <cairn/base/result.hpp>
 #include <cairn/runtime/event.hpp>
 #include <cairn/runtime/task_group.hpp>
 

@@ -140,7 +140,7 @@ Task<Result<>> RecordRestore::run(std::int64_t advance, OnProgress on_progress) 
     CO_TRY(required(job.imported.log).finish(advance));
   }
   CO_TRY(co_await importer_.flush(all));
-  CO_TRY(co_await importer_.flush(all));  // without chunks, it reads the bounds of each log
+  CO_TRY(co_await confirm_topics());
   for (const Job& job : jobs_) {
     if (job.imported.log_start > job.copy.start) {
       co_return invalid(fmt::format(
@@ -223,6 +223,14 @@ Task<Result<>> RecordRestore::import_downloads(Downloads& downloads) {
   co_return Result<>();
 }
 
+/// An import without chunks names its topic by ID, and returns the bounds of the log.
+Task<Result<>> RecordRestore::confirm_topics() {
+  std::vector<ImportedPartition*> all;
+  all.reserve(jobs_.size());
+  for (Job& job : jobs_) all.push_back(&job.imported);
+  return importer_.flush(std::move(all));
+}
+
 /// Empty batches have filled each log from offset 0, so that all replicas agree on its start.
 Task<Result<>> RecordRestore::set_log_starts() {
   std::map<TopicPartition, Offset> starts;
@@ -246,7 +254,10 @@ Task<Result<>> RecordRestore::set_log_starts() {
     const bool is_denied = std::ranges::any_of(results, [](const auto& row) {
       return code_of(row.second) == ErrorCode::topic_authorization_failed;
     });
-    if (co_await cluster.pause(backoff, is_denied ? Instant::min() : deadline)) continue;
+    if (co_await cluster.pause(backoff, is_denied ? Instant::min() : deadline)) {
+      CO_TRY(co_await confirm_topics());
+      continue;
+    }
     co_return invalid(fmt::format(
         "the log start offset of {} cannot be set; {}", starts.begin()->first,
         is_denied ? "the user needs Delete on the topic" : "all its replicas must respond"));

@@ -26,6 +26,8 @@ class RecordRestore {
   std::map<std::string, std::int64_t> oldest() const;
   /// REQUIRES: check() has passed, and the topics are in the client's metadata.
   runtime::Task<Result<>> run(std::int64_t advance, OnProgress on_progress);
+  /// Fails if a topic was replaced or completed meanwhile. Later steps can only use its name.
+  runtime::Task<Result<>> confirm_topics();
 
  private:
   struct Job {

@@ -54,6 +54,7 @@ class Restore {
           "librdkafka consumer stays below the log end until a record is produced");
     }
     CO_TRY(co_await review_retention(records));
+    CO_TRY(co_await records.confirm_topics());
     CO_TRY(co_await restore_settings());
     CO_TRY(co_await end_imports());
     result_.has_incomplete_topics = false;

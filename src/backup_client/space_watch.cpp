@@ -93,7 +93,7 @@ Task<> SpaceWatch::read_segment_bytes(BrokerId broker) {
   segment_bytes_ = backup::TargetSpace().default_segment_bytes;
   if (!entries || entries->empty()) co_return;
   if (const auto bytes = text::parse_integer(entries->front().value.value_or("")))
-    segment_bytes_ = *bytes;
+    segment_bytes_ = bytes;
 }
 
 Task<Result<std::int64_t>> SpaceWatch::await_space() {

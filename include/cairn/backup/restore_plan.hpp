@@ -117,7 +117,7 @@ Result<> check_additions(const RestoreRequest& request, const RestorePlan& plan,
 /// expired at the point. `oldest` has the lowest timestamp of each source topic.
 Result<> plan_retention(const RestoreRequest& request, const Point& point, RestorePlan& plan,
                         const std::map<std::string, std::int64_t>& oldest, WallTime now);
-/// Notes the compacted topics that exceed retention.bytes until they are cleaned.
+/// Notes the topics that exceed retention.bytes.
 void note_oversized(RestorePlan& plan, const std::map<TopicPartition, std::int64_t>& sizes);
 /// False for the state of a cluster, as opposed to an operator's choice.
 bool is_portable_setting(std::string_view key);

@@ -204,5 +204,6 @@ void add_loss(CopyId copy, Loss loss, Rows<CopyId, Loss>& losses);
 
 inline constexpr std::string_view offsets_topic = "__consumer_offsets";
 inline constexpr std::string_view transactions_topic = "__transaction_state";
+inline constexpr std::string_view shares_topic = "__share_group_state";
 
 }  // namespace cairn::backup

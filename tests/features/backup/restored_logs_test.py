@@ -38,7 +38,8 @@ def tiering(store):
 
 
 @pytest.mark.cluster(start=False)
-@pytest.mark.parametrize(("size", "limit"), [(1, "local.retention.bytes=2097152"), pytest.param(3, "retention.ms=-1", marks=pytest.mark.staged)])
+@pytest.mark.parametrize(("size", "limit"), [(1, "local.retention.bytes=2097152"),
+                                             pytest.param(3, "retention.ms=-1", marks=pytest.mark.staged)])
 def test_a_tiered_topic_is_larger_than_the_disks(cluster, node, folder, size, limit):
     node.settings |= tiering(folder / "source")
     cli = Cli(cluster.start().bootstrap)
@@ -153,7 +154,8 @@ def test_a_target_without_tiered_storage_is_named(cluster, node, folder, target)
     backup.cli("topic", "create", "t", "-c", "remote.storage.enable=true")
     backup.once()
     assert "--config remote.storage.enable=false" in refusal(target, "restore", backup.url)
-    assert "--replication-factor change" in refusal(target, "restore", backup.url, "-c", "remote.storage.enable=false", "-c", "segment.ms=x")
+    message = refusal(target, "restore", backup.url, "-c", "remote.storage.enable=false", "-c", "segment.ms=x")
+    assert "--replication-factor change" in message
 
 
 @pytest.mark.cluster(log_retention_check_interval_ms=NEVER_MS, log_initial_task_delay_ms=NEVER_MS)

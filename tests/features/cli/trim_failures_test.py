@@ -27,7 +27,8 @@ def behind_relay(node):
 
     class Relay(socketserver.StreamRequestHandler):
         def handle(self):
-            with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", node.port)) as broker, broker.makefile("rb") as responses:
+            with (contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", node.port)) as broker,
+                  broker.makefile("rb") as responses):
                 while request := read_frame(self.rfile):
                     if any(request[4:6] == struct.pack(">h", key) and text in request for key, text in dropped):
                         return

@@ -22,9 +22,12 @@ Bytes state_at(std::int64_t offset, transaction::State state) {
 }
 
 Bytes commit_at(std::int64_t offset, std::int64_t committed, std::int64_t producer = -1,
-                std::string_view group = "billing") {
+                std::string_view group = "billing", std::string metadata = "") {
   return coordinator_batch(
-      offset, group::offset_commit_record(group, orders, {.offset = Offset(committed)}), producer);
+      offset,
+      group::offset_commit_record(group, orders,
+                                  {.offset = Offset(committed), .metadata = std::move(metadata)}),
+      producer);
 }
 
 Offset committed_in(const State& state) {
@@ -112,10 +115,11 @@ TEST_F(Backup, applies_the_offsets_of_a_transaction_at_its_commit_B6) {
 
 TEST_F(Backup, does_not_take_its_own_heartbeat_for_a_change) {
   const PointHeader header = store_point().header;
-  take(offsets_log, {commit_at(0, 1, -1, heartbeat_group("file:///backup"))}, 1);
+  const std::string group = heartbeat_group("file:///backup");
+  take(offsets_log, {commit_at(0, 1, -1, group, Heartbeat().text())}, 1);
   EXPECT_FALSE(recorder.has_changed(header));
-  take(offsets_log, {commit_at(1, 1)}, 2);
-  EXPECT_TRUE(recorder.has_changed(header));
+  take(offsets_log, {commit_at(1, 1, -1, group)}, 2);
+  EXPECT_TRUE(recorder.has_changed(header)) << "an application with such a name";
 }
 
 TEST_F(Backup, keeps_a_topic_that_an_incomplete_view_lacks) {

@@ -111,6 +111,15 @@ TEST(RestoreGaps, name_a_partition_without_a_copy_and_its_offsets_RST6) {
   EXPECT_THAT(unrestored(point, {"other"}), IsEmpty());
 }
 
+TEST(RestoreRetention, notes_a_topic_that_exceeds_its_size_unless_nothing_is_deleted) {
+  RestorePlan plan = plan_of(1, {{"retention.bytes", "1000"}});
+  note_oversized(plan, {{orders, mib}});
+  EXPECT_THAT(plan.notes, ElementsAre(HasSubstr("--config retention.bytes=-1 keeps them")));
+  plan = plan_of(1, {{"retention.bytes", "1000"}, {"cleanup.policy", ""}});
+  note_oversized(plan, {{orders, mib}});
+  EXPECT_THAT(plan.notes, IsEmpty());
+}
+
 TEST(RestoreGaps, name_a_copy_that_may_lack_tombstones) {
   Point point = point_of(PointKind::inexact);
   point.state.copies.at(second).needed_retention = minute;

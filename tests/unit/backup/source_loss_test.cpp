@@ -63,6 +63,15 @@ TEST_F(SourceLoss, probes_every_prefix_and_every_topic_of_an_acl) {
               testing::ElementsAre(testing::HasSubstr("(prod.*, prod.eu.*, prod.secret)")));
 }
 
+TEST_F(SourceLoss, names_the_first_records_of_an_added_partition) {
+  view.topics.at(orders.topic).leaders.emplace_back();
+  recorder.follow(view, {});
+  recorder.note_starts({{{orders.topic, PartitionIndex(1)}, Offset(40)}}, now);
+  const Rows<CopyId, Loss>& losses = store_point_and_reload();
+  ASSERT_EQ(losses.size(), 1U);
+  EXPECT_THAT(describe(losses.begin()->second), testing::HasSubstr("0 to 39 of orders-1"));
+}
+
 TEST_F(SourceLoss, names_the_exact_point_before_an_inexact_one) {
   recorder.note_stored(recorder.encode_next({.kind = PointKind::inexact}));
   EXPECT_THAT(losses_after({.diverges = true}),
