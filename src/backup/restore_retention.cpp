@@ -92,11 +92,11 @@ void note_oversized(RestorePlan& plan, const std::map<TopicPartition, std::int64
           .push_back(topic.target);
   }
   if (!compacted.empty()) {
-    plan.notes.push_back(
-        fmt::format("the copy of {} exceeds retention.bytes until it is compacted; retention waits "
-                    "for that, but "
-                    "brokers before Cairn 0.5.0 need --config retention.bytes=-1",
-                    some_of(compacted)));
+    plan.notes.push_back(fmt::format(
+        "the copy of {} exceeds retention.bytes until it is compacted. Retention waits only for "
+        "the first cleaning, and only on the replicas of this import; to be sure of all keys, add "
+        "--config retention.bytes=-1, and set the limit again later",
+        some_of(compacted)));
   }
   if (!others.empty()) {
     plan.notes.push_back(
