@@ -192,7 +192,9 @@ void Importer::note(const Part& part,
     return note_failure(part, ErrorCode::unsupported_version, "the leader ignored the import");
   has_advanced_ = true;
   partition.log_start = Offset(response.log_start_offset);
-  partition.log_end = std::max(partition.log_end, Offset(response.base_offset));
+  // Responses to chunks may arrive in any order. Only a read of the log end shows a shorter log.
+  const Offset end(response.base_offset);
+  partition.log_end = part.batches.empty() ? end : std::max(partition.log_end, end);
   auto& chunks = partition.unacknowledged;
   while (!chunks.empty() && chunks.front().to <= partition.log_end) chunks.pop_front();
 }

@@ -226,6 +226,16 @@ Task<Result<AppendedMarkers>> Partition::append_markers(
   CO_TRY(check_leader());
   CO_TRY(leader_->accepts_acks_all(min_isr_));
   AppendedMarkers appended{.leader_epoch = leader_epoch_, .each = {}};
+  // A marker would take the offset of an imported record, and there is no transaction to end.
+  const auto has_written = [this](const storage::LeaderAppend& marker) {
+    return static_cast<bool>(
+        log_->producers().entry(record::BatchView::trusted(marker.batches).producer_id()));
+  };
+  if (options().is_importing && std::ranges::none_of(markers, has_written)) {
+    const storage::Appended nothing{.last_offset = log_->log_end() - 1, .duplicate = true};
+    appended.each.assign(markers.size(), nothing);
+    co_return appended;
+  }
   for (storage::LeaderAppend& marker : markers) marker.leader_epoch = leader_epoch_;
   std::optional<LeaderAppend> under_way(std::in_place, *this);
   appended.each = co_await log_->append_together(markers);

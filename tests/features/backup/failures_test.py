@@ -14,7 +14,7 @@ import wire
 from cairn_process import CAIRN, run
 from findings import Operator
 from needs import skip
-from transaction_wire import Owner
+from transaction_wire import Owner, write_markers
 from waiting import WAIT_SECONDS, wait_for_records, wait_until
 
 pytestmark = [pytest.mark.seconds(30), pytest.mark.cluster(transaction_state_log_replication_factor=1, transaction_state_log_min_isr=1)]
@@ -100,6 +100,17 @@ def test_a_flipped_bit_leaves_a_topic_that_no_client_can_use_until_the_restore_c
     backup.once()
     assert "another restore" in refusal(target, "restore", backup.url, "--at", "now")
     assert target.json("restore", backup.url)["resumed"]
+    assert values(target, "t") == lines(0, 30).split()
+
+
+def test_a_marker_takes_no_offset_of_an_incomplete_topic(cli, backup, target):
+    fill_in_steps(cli, backup)
+    pack = backup.files("packs")[0]
+    flip(pack, -3)
+    refusal(target, "restore", backup.url)
+    assert write_markers(wire.Client(target.bootstrap), [(7, 0, "t")]) == [0]
+    flip(pack, -3)
+    target("restore", backup.url)
     assert values(target, "t") == lines(0, 30).split()
 
 
