@@ -84,11 +84,4 @@ bool joins_later_records(std::int64_t largest_timestamp, std::int64_t retention_
          now_ms - largest_timestamp - two_retention_checks_ms > retention_ms && !MUTANT("RST9");
 }
 
-bool awaits_first_cleaning(std::optional<Offset> clean_point, const CleaningPolicy& policy,
-                           std::int64_t oldest_ms, std::int64_t now_ms) {
-  const bool is_cleanable = policy.compact && policy.min_dirty_ratio < 1 &&
-                            (policy.min_lag_ms <= 0 || oldest_ms <= now_ms - policy.min_lag_ms);
-  return clean_point == imported_clean_point && is_cleanable && !MUTANT("RST1");
-}
-
 }  // namespace cairn::log

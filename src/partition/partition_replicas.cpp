@@ -226,7 +226,7 @@ Task<Result<>> Partition::take_fetched(FetchedRecords fetched) {
       watchers_.on_move(Moved::state);
       co_return emptied;
     }
-    appended = co_await append_fetched(records);
+    appended = co_await append_fetched(records, fetched.leader_high_watermark);
     if (copies != nullptr) copies->note_appended(*this, fetched, records);
     // A full disk gains space only if the log start offset keeps following the leader's.
     if (!appended && !runtime::is_no_space(appended.error())) co_return appended;
@@ -252,7 +252,7 @@ Task<Result<>> Partition::take_fetched(FetchedRecords fetched) {
 }
 
 /// A log that begins inside a batch of the leader's takes that batch whole.
-Task<Result<>> Partition::append_fetched(BytesView records) {
+Task<Result<>> Partition::append_fetched(BytesView records, Offset leader_high_watermark) {
   if (log_->damage().loss()) {
     CO_TRY(co_await storage::save_discarded_if_incomplete(*log_, records));
   }
@@ -262,7 +262,7 @@ Task<Result<>> Partition::append_fetched(BytesView records) {
       first->next_offset() > log_->log_end()) {
     CO_TRY(co_await log_->truncate_fully_and_start_at(first->base_offset()));
   }
-  CO_TRY(co_await log_->append_as_follower(records));
+  CO_TRY(co_await log_->append_as_follower(records, leader_high_watermark));
   co_return Result<>{};
 }
 

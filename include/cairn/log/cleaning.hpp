@@ -41,6 +41,10 @@ struct CleaningInput {
   std::span<const CleanableSegment> segments;  // in order; the last is the active one
   std::optional<Offset> checkpoint;            // where the last cleaning ended
   Offset log_start, log_end, high_watermark, flushed, last_stable;
+  /// The records below it arrived in bulk, from a restore or a leader, or before the log was
+  /// opened.
+  Offset backlog_end = no_offset;
+  std::int64_t retention_bytes = -1;  // negative if retention deletes nothing by size
 };
 
 struct CleaningRange {
@@ -50,9 +54,15 @@ struct CleaningRange {
   std::int64_t cleanable_bytes = 0;  // from first_dirty to first_uncleanable, whole segments
   std::int64_t overdue_ms = 0;       // how long max.compaction.lag.ms has been exceeded
   bool checkpoint_void = false;      // it lay outside the log: all of it counts as dirty
+  bool has_backlog = false;          // first_dirty is below backlog_end
+  bool is_oversized = false;         // the log exceeds retention.bytes
 
   double dirty_ratio() const;
   bool is_due(const CleaningPolicy& policy) const;
+  /// Whether retention must wait for this cleaning. A backlog can have overwritten records that its
+  /// origin has removed, so its size and the ages of its segments would cost live keys. Later
+  /// records cause no wait, so a slow cleaner cannot suspend retention for ever.
+  bool precedes_retention(const CleaningPolicy& policy) const;
 };
 
 CleaningRange cleaning_range(const CleaningInput& log, const CleaningPolicy& policy,

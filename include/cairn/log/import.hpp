@@ -8,7 +8,6 @@
 #include <cairn/base/bytes.hpp>
 #include <cairn/base/ids.hpp>
 #include <cairn/base/result.hpp>
-#include <cairn/log/cleaning.hpp>
 #include <cairn/log/rules.hpp>
 
 namespace cairn::log {
@@ -32,14 +31,5 @@ std::vector<std::size_t> import_parts(BytesView batches, ActiveSegment active,
 /// records, so they shared a segment with later ones, whose first batch the backup may lack.
 bool joins_later_records(std::int64_t largest_timestamp, std::int64_t retention_ms,
                          std::int64_t now_ms);
-
-/// The clean point of a compacted log from its import until its first cleaning.
-inline constexpr Offset imported_clean_point{0};
-
-/// Whether retention must wait for the cleaner. An imported log has overwritten records that the
-/// source had removed, so its size and the ages of its segments are not yet the source's.
-/// `oldest_ms` is the largest timestamp of its first segment.
-bool awaits_first_cleaning(std::optional<Offset> clean_point, const CleaningPolicy& policy,
-                           std::int64_t oldest_ms, std::int64_t now_ms);
 
 }  // namespace cairn::log

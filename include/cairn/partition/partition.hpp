@@ -193,7 +193,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   Result<> check_follower(Epoch epoch) const;
   Result<> check_may_change(Epoch epoch) const;
-  runtime::Task<Result<>> append_fetched(BytesView records);
+  runtime::Task<Result<>> append_fetched(BytesView records, Offset leader_high_watermark);
   runtime::Task<> end_following();
   void watch_followers();
   replication::IsrRules isr_rules() const;

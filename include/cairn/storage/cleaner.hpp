@@ -70,6 +70,9 @@ struct CleaningReport {
 /// How far the log may be cleaned now, and whether it is due.
 runtime::Task<Result<log::CleaningRange>> cleaning_range_of(std::shared_ptr<PartitionLog> log);
 
+/// Whether retention must wait for a cleaning: see log::CleaningRange::precedes_retention().
+runtime::Task<Result<bool>> awaits_cleaning(const PartitionLog& log);
+
 /// One cleaning of one log, due or not. Fails with is_cleaning_interrupted when the log changed
 /// under it (truncation, retention, removal) or the task was cancelled, with is_no_space, with
 /// kafka_storage_error (the log is broken), or with what is wrong with the log's content. What was
@@ -94,6 +97,7 @@ class Cleaner {
   };
 
   Cleaner(Environment& environment, runtime::Shard& shard, CleanerOptions options, Logs& logs);
+  ~Cleaner();
 
   /// Uses the threads and the rate of the first shard's cleaner. Before start().
   void share_with(const Cleaner& first);
@@ -125,6 +129,7 @@ class Cleaner {
   runtime::Task<> work();
   runtime::Task<Candidate> pick();
   bool is_left_out(const std::shared_ptr<PartitionLog>& log) const;
+  bool is_blocked(const PartitionLog& log) const;
   void judge(const std::shared_ptr<PartitionLog>& log, const Error& error);
   void note(const std::shared_ptr<PartitionLog>& log, const CleaningReport& report);
   void show_uncleanable();

@@ -178,6 +178,8 @@ struct Environment {
   std::function<void(PartitionLog&)> on_corruption;
   /// Whether another replica may lack committed records of the log. Empty: none does.
   std::function<bool(const PartitionLog&)> has_replica_behind;
+  /// Whether a cleaner runs, and has not failed on the log. Empty: none runs.
+  std::function<bool(const PartitionLog&)> has_cleaner;
   /// Whether the logs' options have all committed changes. Empty: they always have.
   std::function<runtime::Task<bool>()> confirm_metadata;
   std::map<std::string, TopicPartition> strays;  // by their directory

@@ -75,6 +75,9 @@ class LogFiles {
   /// that supplied the batches. It is not stored, so it begins at the end of the opened log.
   Offset removal_bound() const { return removal_bound_; }
   void raise_removal_bound(Offset to) { removal_bound_ = std::max(removal_bound_, to); }
+  /// See log::CleaningInput. It is not stored either.
+  Offset backlog_end() const { return backlog_end_; }
+  void raise_backlog_end(Offset to) { backlog_end_ = std::max(backlog_end_, to); }
   /// For retention and the cleaner to write to. Most logs never have one, so it is created on use.
   status::LastCleanups& last_cleanups() const;
   /// Without the partition, and without the settings of the broker.
@@ -142,7 +145,7 @@ class LogFiles {
   ProducerSnapshots snapshots_;
   mutable PositionCache positions_;  // where recent reads ended
   std::optional<Offset> clean_point_;
-  Offset removal_bound_{0};
+  Offset removal_bound_{0}, backlog_end_{0};
   mutable std::unique_ptr<status::LastCleanups> last_cleanups_;
   LogDamage damage_;
   RemoteExtent remote_;

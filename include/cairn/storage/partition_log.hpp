@@ -48,8 +48,8 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   runtime::Task<std::vector<Result<Appended>>> append_together(std::span<const LeaderAppend>);
   Result<std::optional<log::TransactionGuard>> begin_transaction(const log::FirstOfTransaction&);
   /// Batches with offsets and epochs already assigned. corrupt_message if one is damaged or lies
-  /// below the log's end; gaps are legal (compaction leaves them).
-  runtime::Task<Result<Appended>> append_as_follower(BytesView batches);
+  /// below the log's end; gaps are legal (compaction leaves them). `committed` is the leader's.
+  runtime::Task<Result<Appended>> append_as_follower(BytesView batches, Offset committed = {});
   /// Makes batches of a run that holds messages of format 0 or 1, beside the shard: for the above.
   runtime::Task<Bytes> converted(BytesView run);
   /// On return all that was in the log at the call survives a crash. Calls at the same time share

@@ -74,6 +74,10 @@ Cleaner::Cleaner(Environment& environment, runtime::Shard& shard, CleanerOptions
       MetricKind::greatest);
 }
 
+Cleaner::~Cleaner() {
+  if (tasks_ != nullptr) environment_.has_cleaner = nullptr;
+}
+
 void Cleaner::share_with(const Cleaner& first) {
   threads_ = first.threads_;
   throttle_.share_with(first.throttle_);
@@ -91,6 +95,9 @@ void Cleaner::start(runtime::TaskGroup& tasks) {
   if (!options_.enabled) return;
   show_uncleanable();
   tasks_ = &tasks;
+  environment_.has_cleaner = [this](const PartitionLog& log) {
+    return options_.threads > 0 && !is_blocked(log);
+  };
   hire();
 }
 
@@ -185,10 +192,14 @@ runtime::Task<Cleaner::Candidate> Cleaner::pick() {
 }
 
 bool Cleaner::is_left_out(const std::shared_ptr<PartitionLog>& log) const {
-  if (!log->healthy() || log->moving() || log->damage().has_lost_segment()) return true;
-  if (std::ranges::find(in_progress_, log) != in_progress_.end()) return true;
+  return log->moving() || is_blocked(*log) ||
+         std::ranges::find(in_progress_, log) != in_progress_.end();
+}
+
+bool Cleaner::is_blocked(const PartitionLog& log) const {
+  if (!log.healthy() || log.damage().has_lost_segment()) return true;
   return std::ranges::any_of(set_aside_,
-                             [&](const SetAside& each) { return each.log.lock() == log; });
+                             [&](const SetAside& each) { return each.log.lock().get() == &log; });
 }
 
 /// What a failed cleaning means for the log.

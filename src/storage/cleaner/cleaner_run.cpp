@@ -38,12 +38,21 @@ Result<bool> take_keys(SegmentWalk& walk, log::KeyCollector& keys) {
 bool is_cleaning_interrupted(const Error& error) { return error.cause == Cause::log_changed; }
 
 runtime::Task<Result<log::CleaningRange>> cleaning_range_of(std::shared_ptr<PartitionLog> log) {
-  auto range = co_await CleaningRun::range_of(*log);
+  auto range = co_await CleaningRun::range_of(*log, CleaningRun::Moment::now);
   if (range) co_return range;
   if (runtime::is_not_found(range.error())) {  // retention has renamed it
     co_return fail(ErrorCode::operation_not_attempted, Cause::log_changed);
   }
   co_return CleaningRun::failed(*log, range.error());
+}
+
+runtime::Task<Result<bool>> awaits_cleaning(const PartitionLog& log) {
+  const log::CleaningPolicy policy = log.options().cleaning;
+  const auto& has_cleaner = log.environment().has_cleaner;
+  if (!policy.compact || !log.options().deletes_by_policy || !has_cleaner || !has_cleaner(log))
+    co_return false;
+  CO_TRY(const auto range, co_await CleaningRun::range_of(log, CleaningRun::Moment::settled));
+  co_return range.precedes_retention(policy);
 }
 
 runtime::Task<Result<CleaningReport>> clean_log(Environment& environment,
@@ -65,7 +74,8 @@ CleaningRun::CleaningRun(Environment& environment, std::shared_ptr<PartitionLog>
       generation_(log_->generation()),
       patches_(log_->damage().patches()) {}
 
-runtime::Task<Result<log::CleaningRange>> CleaningRun::range_of(PartitionLog& log) {
+runtime::Task<Result<log::CleaningRange>> CleaningRun::range_of(const PartitionLog& log,
+                                                                Moment moment) {
   const log::CleaningPolicy policy = log.options().cleaning;
   const Segments segments = log.files().segments();
   const std::string directory = log.files().directory();
@@ -86,14 +96,19 @@ runtime::Task<Result<log::CleaningRange>> CleaningRun::range_of(PartitionLog& lo
   // bound it, too: a start that has lost the checkpoint of log starts shows it all again, and a
   // tombstone must not have gone before the older records of its key.
   const std::optional<Offset> unstable = log.producers().first_unstable_offset();
-  co_return log::cleaning_range({.segments = all,
-                                 .checkpoint = log.clean_point(),
-                                 .log_start = segments.front()->base_offset,
-                                 .log_end = log.log_end(),
-                                 .high_watermark = log.high_watermark(),
-                                 .flushed = log.flushed(),
-                                 .last_stable = unstable.value_or(log.high_watermark())},
-                                policy, log.environment().retention_time_ms());
+  const Offset committed = moment == Moment::now ? log.high_watermark() : log.log_end();
+  const LogOptions& options = log.options();
+  const log::CleaningInput input{
+      .segments = all,
+      .checkpoint = log.clean_point(),
+      .log_start = segments.front()->base_offset,
+      .log_end = log.log_end(),
+      .high_watermark = committed,
+      .flushed = moment == Moment::now ? log.flushed() : log.log_end(),
+      .last_stable = unstable.value_or(committed),
+      .backlog_end = log.files().backlog_end(),
+      .retention_bytes = options.deletes_by_policy ? options.retention.retention_bytes : -1};
+  co_return log::cleaning_range(input, policy, log.environment().retention_time_ms());
 }
 
 Result<> CleaningRun::check_unchanged() const {

@@ -23,8 +23,10 @@ class CleaningRun {
 
   runtime::Task<Result<CleaningReport>> run(log::CleaningRange range);
 
+  /// `settled`: as it will be once all records are flushed and committed.
+  enum class Moment : std::uint8_t { now, settled };
   /// The log's segments as the rules want them.
-  static runtime::Task<Result<log::CleaningRange>> range_of(PartitionLog& log);
+  static runtime::Task<Result<log::CleaningRange>> range_of(const PartitionLog& log, Moment moment);
   /// What went wrong: the log has changed meanwhile, its disk is broken, or it is damaged.
   static std::unexpected<Error> failed(PartitionLog& log, const Error& error);
 

@@ -43,18 +43,6 @@ runtime::Task<Result<>> remember_gaps(LogFiles& files, DirectoryHealth& health) 
   co_return Result<>();
 }
 
-/// Each replica saves the mark by which retention waits for the cleaner, also after a restart. A
-/// log of one segment has nothing that the source had cleaned.
-runtime::Task<Result<>> mark_if_imported(PartitionLog& log) {
-  const bool is_due = log.options().rules.compacted && log.segment_count() > 1;
-  if (!is_due || log.clean_point()) co_return Result<>();
-  log.set_clean_point(log::imported_clean_point);
-  if (!log.health().save_clean_points) co_return Result<>();
-  const Result<> saved = co_await log.health().save_clean_points();
-  if (!saved && !runtime::is_no_space(saved.error())) co_return saved;
-  co_return Result<>();
-}
-
 log::ActiveSegment roll_state_of(const Segment& segment) {
   return {.base_offset = segment.base_offset,
           .size = static_cast<std::int64_t>(segment.size),
@@ -118,7 +106,7 @@ runtime::Task<Result<Appended>> PartitionLog::PendingAppend::import_into(Partiti
     CO_TRY(appended, co_await log.enqueue(part));
     rest = rest.subspan(size);
   }
-  CO_TRY(co_await mark_if_imported(log));
+  log.files_.raise_backlog_end(log.log_end_);
   co_return appended;
 }
 
@@ -142,7 +130,8 @@ runtime::Task<std::vector<Result<Appended>>> PartitionLog::append_together(
   co_return results;
 }
 
-runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batches) {
+runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batches,
+                                                                 Offset committed) {
   PendingAppend pending;
   pending.kind = PendingAppend::Kind::follower;
   pending.admission.origin = record::Origin::coordinator;
@@ -172,10 +161,9 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batch
   if (has_gap && !options().cleaning.compact && !clean_point()) {
     CO_TRY(co_await remember_gaps(files_, *health_));
   }
+  if (committed > log_end_ && !MUTANT("RST11")) files_.raise_backlog_end(committed);
+  if (options().is_importing) files_.raise_backlog_end(next);
   Result<Appended> appended = co_await enqueue(pending);
-  if (appended && options().is_importing) {
-    CO_TRY(co_await mark_if_imported(*this));
-  }
   if (!appended || end == batches.size()) co_return appended;
   co_return co_await append_as_follower(batches.subspan(end));
 }

@@ -5,7 +5,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
-#include <cairn/log/import.hpp>
+#include <cairn/storage/cleaner.hpp>
 #include <cairn/storage/log_tiers.hpp>
 #include <cairn/storage/partition_log.hpp>
 
@@ -87,22 +87,9 @@ log::RetentionLimits retention_limits_of(const LogOptions& options) {
   return {tiering.local_retention_ms, tiering.local_retention_bytes};
 }
 
-runtime::Task<Result<bool>> waits_for_cleaner(const PartitionLog& log, std::int64_t now_ms) {
-  const log::CleaningPolicy policy = log.options().cleaning;
-  if (log.clean_point() != log::imported_clean_point) co_return false;
-  const LogFiles::Segments& segments = log.files().segments();
-  const std::size_t first = log.files().index_of(log.log_start());
-  if (first + 1 == segments.size()) co_return false;
-  std::int64_t oldest_ms = no_timestamp;
-  if (policy.needs_largest_timestamps() && segments[first]->size > 0) {
-    CO_TRY(oldest_ms, co_await segments[first]->age_timestamp(log.files().directory()));
-  }
-  co_return log::awaits_first_cleaning(log.clean_point(), policy, oldest_ms, now_ms);
-}
-
 runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log) {
   constexpr std::int64_t unread = INT64_MAX;
-  CO_TRY(const bool waits, co_await waits_for_cleaner(log, log.environment().retention_time_ms()));
+  CO_TRY(const bool waits, co_await awaits_cleaning(log));
   const config::TopicTiering tiering = log.options().tiering;
   const log::RetentionLimits limits = retention_limits_of(log.options());
   const std::int64_t now_ms = log.environment().retention_time_ms();

@@ -93,15 +93,4 @@ TEST(RestoredLog, keeps_long_expired_records_with_later_ones_RST9) {
   EXPECT_FALSE(log::joins_later_records(0, -1, 2 * hour));
 }
 
-TEST(RestoredLog, is_compacted_before_retention_applies_RST1) {
-  const log::CleaningPolicy policy{.compact = true};
-  EXPECT_TRUE(log::awaits_first_cleaning(log::imported_clean_point, policy, 0, 0));
-  EXPECT_FALSE(log::awaits_first_cleaning(Offset(5), policy, 0, 0));
-  EXPECT_FALSE(log::awaits_first_cleaning(std::nullopt, policy, 0, 0));
-  for (const log::CleaningPolicy never : {log::CleaningPolicy(),
-                                          {.compact = true, .min_dirty_ratio = 1},
-                                          {.compact = true, .min_lag_ms = 100}})
-    EXPECT_FALSE(log::awaits_first_cleaning(log::imported_clean_point, never, 950, 1'000));
-}
-
 }  // namespace cairn::backup::restored_log_test
