@@ -53,7 +53,8 @@ if(CAIRN_HAS_LLD)
 endif()
 
 # Less inlining, and no check of what AddressSanitizer finds as well: 40 % less time to compile.
-set(CMAKE_CXX_FLAGS_DEV "-O1 -g1 ${CAIRN_MEDIUM_THRESHOLD} \
+# The library's assertions find what it cannot: an index within a vector's capacity, or an empty optional.
+set(CMAKE_CXX_FLAGS_DEV "-O1 -g1 ${CAIRN_MEDIUM_THRESHOLD} -D_GLIBCXX_ASSERTIONS \
 -fsanitize=address,undefined -fno-sanitize-recover=all -fno-sanitize=null,object-size,vptr")
 set(CMAKE_EXE_LINKER_FLAGS_DEV "-fsanitize=address,undefined ${CAIRN_UNUSED_FLAGS_AT_LINK}")
 set(CMAKE_CXX_FLAGS_THREADS "-O1 -g1 -fsanitize=thread")
