@@ -42,6 +42,15 @@ bool is_added(const State& before, const State& now, const TopicPartition& parti
          partition.partition.value() >= earlier->second.partitions;
 }
 
+Settings retention_settings(const Topic& topic) {
+  Settings values;
+  for (const char* key : retention_keys) {
+    if (const auto value = topic.effective.find(key); value != topic.effective.end())
+      values.insert(*value);
+  }
+  return values;
+}
+
 template <class Value>
 void erase_partitions(std::map<TopicPartition, Value>& rows, std::string_view topic) {
   auto row = rows.lower_bound({std::string(topic), PartitionIndex(0)});
@@ -66,6 +75,11 @@ const Copy* Recorder::copy(const TopicPartition& partition) const {
 }
 
 Copy* Recorder::find(const TopicPartition& partition) { return const_cast<Copy*>(copy(partition)); }
+
+bool Recorder::may_be_compacted(const std::string& topic) const {
+  const auto row = state_.topics.find(topic);
+  return row == state_.topics.end() || is_compacted(row->second).value_or(true);
+}
 
 // ---- which copies there are ----
 
@@ -128,6 +142,20 @@ void Recorder::drop_topic(const std::string& name) {
   std::erase_if(state_.losses, [&](const auto& row) {
     return row.second.partition.topic == name && row.second.kind == LossKind::not_copied;
   });
+}
+
+void Recorder::note_retention(WallTime now) {
+  for (auto& [name, topic] : state_.topics) {
+    const auto row = last_.state.topics.find(name);
+    if (row == last_.state.topics.end() || row->second.id != topic.id) continue;
+    const Topic& stored = row->second;
+    if (stored.effective == topic.effective) continue;
+    Settings before = retention_settings(stored);
+    if (before == retention_settings(topic)) continue;
+    topic.earlier_retention =
+        stored.has_recent_change(to_timestamp(now)) ? stored.earlier_retention : std::move(before);
+    topic.retention_changed = to_timestamp(now);
+  }
 }
 
 LastSeen Recorder::last_stored() const {
@@ -271,10 +299,10 @@ Result<CopyStep> Recorder::take(const TopicPartition& partition, const Fetched& 
 /// delete.retention.ms, so the result is 0 if the copy read its first record within that time.
 std::int64_t Recorder::needed_retention(const std::string& topic, const Copy& copy,
                                         WallTime now) const {
+  if (!may_be_compacted(topic)) return 0;  // the gaps of a restored log
   static const Topic unknown;
   const auto row = state_.topics.find(topic);
   const Topic& known = row == state_.topics.end() ? unknown : row->second;
-  if (!is_compacted(known).value_or(true)) return 0;  // the gaps of a restored log
   const std::int64_t took = std::abs(to_timestamp(now) - copy.begun);
   if (took < tombstone_retention(known) || MUTANT("CPY2")) return 0;
   return retention_for(took);
@@ -378,6 +406,7 @@ Bytes Recorder::encode_next(PointHeader header) const {
   const LastSeen own{header.number, header.time};
   header.last_exact = header.kind == PointKind::exact ? own : last.last_exact;
   header.last_whole = header.kind != PointKind::partial ? own : last.last_whole;
+  header.session = session_;
   header.next_copy = next_copy_;
   header.next_pack = next_pack_;
   header.offsets_topic_id = offsets_topic_id_;

@@ -25,6 +25,23 @@ std::int64_t retention_of(const PlannedTopic& topic) {
   return text::parse_integer(topic.setting("retention.ms")).value_or(7 * day_ms);
 }
 
+/// -1 if there is no limit.
+std::int64_t size_limit_of(const PlannedTopic& topic) {
+  if (!deletes_records(topic)) return -1;
+  return text::parse_integer(topic.setting("retention.bytes")).value_or(-1);
+}
+
+bool is_lower(std::int64_t limit, std::int64_t than) {
+  return limit >= 0 && (than < 0 || limit < than);
+}
+
+/// The topic's retention before a change that shortly precedes the point.
+std::optional<PlannedTopic> before_recent_change(const Point& point, const std::string& source) {
+  const Topic& topic = point.state.topics.at(source);
+  if (!topic.has_recent_change(point.header.time) || MUTANT("RST12")) return std::nullopt;
+  return PlannedTopic{.settings = topic.earlier_retention};
+}
+
 /// Of the time that a topic's unexpired records spanned at the point: more than half has expired
 /// since, or more than a tenth that is longer than an hour.
 bool has_lost_much(const Point& point, const std::string& source, std::int64_t oldest,
@@ -36,6 +53,15 @@ bool has_lost_much(const Point& point, const std::string& source, std::int64_t o
   const std::int64_t from = retention < 0 ? oldest : std::max(oldest, time - retention);
   const std::int64_t lost = expired_before - from, span = time - from;
   return lost > 0 && (lost > span / 2 || (lost > span / 10 && lost > hour_ms)) && !MUTANT("RST7");
+}
+
+std::int64_t largest_partition(const PlannedTopic& topic,
+                               const std::map<TopicPartition, std::int64_t>& sizes) {
+  std::int64_t largest = 0;
+  auto row = sizes.lower_bound({topic.target, PartitionIndex(0)});
+  for (; row != sizes.end() && row->first.topic == topic.target; ++row)
+    largest = std::max(largest, row->second);
+  return largest;
 }
 
 }  // namespace
@@ -80,22 +106,45 @@ Result<> plan_retention(const RestoreRequest& request, const Point& point, Resto
   return {};
 }
 
+Result<> check_lowered_retention(const RestoreRequest& request, const Point& point,
+                                 const RestorePlan& plan,
+                                 const std::map<std::string, std::int64_t>& oldest,
+                                 const std::map<TopicPartition, std::int64_t>& sizes,
+                                 WallTime now) {
+  if (request.allows_expired) return {};
+  for (const PlannedTopic& topic : plan.topics) {
+    const std::optional<PlannedTopic> earlier = before_recent_change(point, topic.source);
+    if (!earlier) continue;
+    const auto time = oldest.find(topic.source);
+    const std::int64_t age = time == oldest.end() ? 0 : to_timestamp(now) - time->second;
+    const auto rejection = [&](const char* key, auto limit_of, std::int64_t amount) -> Result<> {
+      const std::int64_t limit = limit_of(topic), before = limit_of(*earlier);
+      if (!is_lower(limit, before) || amount <= limit || request.overrides.contains(key)) return {};
+      return invalid(fmt::format(
+          "the retention of {0} was lowered shortly before the point, so the brokers would delete "
+          "restored records by {1}={2}; choose an earlier point with --at, add --config {1}={3}, "
+          "or add --allow-expired",
+          topic.source, key, limit, before));
+    };
+    if (!request.extends_retention) {
+      TRY(rejection("retention.ms", retention_of, age));
+    }
+    TRY(rejection("retention.bytes", size_limit_of, largest_partition(topic, sizes)));
+  }
+  return {};
+}
+
 void note_oversized(RestorePlan& plan, const std::map<TopicPartition, std::int64_t>& sizes) {
   std::vector<std::string> compacted, others;
   for (const PlannedTopic& topic : plan.topics) {
-    const std::int64_t limit = text::parse_integer(topic.setting("retention.bytes")).value_or(-1);
-    if (!deletes_records(topic) || limit < 0) continue;
-    const auto first = sizes.lower_bound({topic.target, PartitionIndex(0)});
-    const auto last = sizes.upper_bound({topic.target, PartitionIndex(INT32_MAX)});
-    if (std::any_of(first, last, [&](const auto& row) { return row.second > limit; }))
-      (topic.setting("cleanup.policy").contains("compact") ? compacted : others)
-          .push_back(topic.target);
+    if (!is_lower(size_limit_of(topic), largest_partition(topic, sizes))) continue;
+    (topic.setting("cleanup.policy").contains("compact") ? compacted : others)
+        .push_back(topic.target);
   }
   if (!compacted.empty()) {
     plan.notes.push_back(fmt::format(
-        "the copy of {} exceeds retention.bytes until it is compacted. Retention waits only for "
-        "the first cleaning, and only on the replicas of this import; to be sure of all keys, add "
-        "--config retention.bytes=-1, and set the limit again later",
+        "the copy of {} exceeds retention.bytes until it is compacted; brokers from Cairn 0.5.0 on "
+        "compact it first, and others need --config retention.bytes=-1",
         some_of(compacted)));
   }
   if (!others.empty()) {

@@ -64,4 +64,12 @@ Task<Result<client::Configs>> Clients::own_settings(backup::ConfigResource resou
   co_return own;
 }
 
+Task<Result<std::vector<client::Answered>>> Clients::create_topics(
+    std::vector<client::NewTopic> topics, client::Admin::Effect effect) {
+  client::Admin creator(cluster().shard(), network, cluster().options());
+  auto answers = co_await creator.create_topics(std::move(topics), effect);
+  co_await creator.stop();
+  co_return answers;
+}
+
 }  // namespace cairn::backup_client

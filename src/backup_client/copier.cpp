@@ -26,8 +26,6 @@ constexpr std::int32_t bytes_in_flight = 16 << 20, largest_fetch = 4 << 20,
                        smallest_fetch = 1 << 20;
 /// How long brokers may return nothing, as under a quota or while they read remote storage.
 constexpr Duration longest_stall = 10s;
-/// How often a long copy saves its progress.
-constexpr Duration progress_interval = 30s;
 
 /// Cause::exists: another writer has stored a later point.
 Task<Result<>> check_none_after(Repository& repository, std::uint64_t number) {
@@ -96,18 +94,30 @@ Task<Result<>> Copier::run(Pass pass) {
         pass.renews() && has_deadline ? uploads_between_cuts_for_renewals : uploads_at_once;
     CO_TRY(co_await upload_pack(uploads));
     advanced = clock().now();
-    if (has_deadline || advanced - saved < progress_interval) continue;
+    if (has_deadline || advanced - saved < progress_interval_) continue;
     backup::PointHeader progress{.cluster_id = pass.view.cluster_id,
                                  .time = to_timestamp(pass.cut_time),
                                  .selection = options_.selection.words()};
     CO_TRY(co_await store_point(std::move(progress)));
     saved = advanced = clock().now();
+    progress_interval_ = std::clamp<Duration>(2 * progress_interval_, 1s, usual_progress_interval);
   }
-  for (const auto& [broker, queue] : pass.queues) {
-    for (const TopicPartition& partition : queue)
-      pass.failures.add(partition, "the leader returns no records; check the user's quota");
-  }
+  give_up(pass);
   co_return Result<>();
+}
+
+void Copier::give_up(Pass& pass) {
+  for (const auto& [broker, queue] : pass.queues) {
+    for (const TopicPartition& partition : queue) {
+      // Kafka's cleaner can remove the last batch of a log, which leaves nothing to compare.
+      if (!pass.renews() && recorder_.copy(partition)->end == pass.targets->at(partition) &&
+          recorder_.may_be_compacted(partition.topic)) {
+        compared_[broker].insert(partition);
+      } else {
+        pass.failures.add(partition, "the leader returns no records; check the user's quota");
+      }
+    }
+  }
 }
 
 void Copier::enqueue(Pass& pass, const TopicPartition& partition, Offset target) {
@@ -119,7 +129,8 @@ void Copier::enqueue(Pass& pass, const TopicPartition& partition, Offset target)
   const bool is_confirmed =
       copy->start == copy->end || copy->epoch == leader.epoch ||
       (copy->id != 0 && confirmed != confirmed_.end() && confirmed->second == leader.epoch);
-  if (copy->end == target && is_confirmed) {
+  if (!source_.is_connected(leader.broker)) compared_.erase(leader.broker);
+  if (copy->end == target && is_confirmed && !needs_comparison(pass, partition)) {
     take(pass, partition, {.high_watermark = target});
   } else {
     pass.queues[leader.broker].push_back(partition);
@@ -146,12 +157,19 @@ const backup::Copy* Copier::copy_of(const Pass& pass, const TopicPartition& part
 FetchWish Copier::wish_for(const Pass& pass, const TopicPartition& partition) const {
   const backup::Copy& copy = *copy_of(pass, partition);
   if (copy.start == copy.end) return {partition, copy.end, no_epoch};
-  const bool compares = !pass.renews() && copy.last_checksum != 0 && !compared_.contains(partition);
-  return {partition, compares ? copy.end - 1 : copy.end, copy.epoch};
+  return {partition, needs_comparison(pass, partition) ? copy.end - 1 : copy.end, copy.epoch};
+}
+
+bool Copier::needs_comparison(const Pass& pass, const TopicPartition& partition) const {
+  const backup::Copy& copy = *copy_of(pass, partition);
+  if (pass.renews() || copy.start == copy.end || copy.last_checksum == 0) return false;
+  const auto compared = compared_.find(pass.view.leader_of(partition).broker);
+  return compared == compared_.end() || !compared->second.contains(partition);
 }
 
 Task<bool> Copier::fetch_from(Pass& pass, std::deque<TopicPartition>& queue) {
-  if (!source_.is_connected(pass.view.leader_of(queue.front()).broker)) compared_.clear();
+  const BrokerId broker = pass.view.leader_of(queue.front()).broker;
+  if (!source_.is_connected(broker)) compared_.erase(broker);
   std::vector<FetchWish> wishes;
   const std::size_t most = pass.renews() ? renewals_per_fetch : partitions_per_fetch;
   for (; !queue.empty() && wishes.size() < most; queue.pop_front())
@@ -161,7 +179,7 @@ Task<bool> Copier::fetch_from(Pass& pass, std::deque<TopicPartition>& queue) {
                  largest_fetch);
   const Result<FetchResult> result = co_await source_.fetch(pass.view, wishes, bytes);
   if (!result) {
-    compared_.clear();
+    compared_.erase(broker);
     for (const FetchWish& wish : wishes) pass.failures.add(wish.partition, result.error());
     co_return true;
   }
@@ -202,7 +220,8 @@ bool Copier::take(Pass& pass, const TopicPartition& partition, const backup::Fet
     pass.failures.add(partition, "the log no longer continues the copy, so it is copied anew");
     return false;
   }
-  if (!fetched.records.empty() || fetched.high_watermark < before) compared_.insert(partition);
+  if (!fetched.records.empty() || fetched.high_watermark < before)
+    compared_[pass.view.leader_of(partition).broker].insert(partition);
   if (fetched.repeats_last_batch && step == CopyStep::waiting) return true;
   if (copy.end > before) active_.insert(partition);
   if (const Epoch epoch = pass.view.leader_of(partition).epoch;

@@ -18,6 +18,9 @@ class Copier {
          const WriterOptions& options)
       : repository_(repository), source_(source), recorder_(recorder), options_(options) {}
   runtime::Task<> stop();
+  /// After a writer that was killed before a point. Otherwise each further one would leave packs
+  /// that `prune` cannot delete, and a copy that is killed again and again would never advance.
+  void save_progress_early() { progress_interval_ = {}; }
 
   /// Copies each partition up to its target, or adds it to `failures`. Fails if the store does. The
   /// partial points that save its progress have the time of the cut, as they have nothing later.
@@ -34,6 +37,9 @@ class Copier {
   bool take_outdated() { return std::exchange(has_outdated_, false); }
 
  private:
+  /// How often a long copy saves its progress.
+  static constexpr Duration usual_progress_interval = std::chrono::seconds(30);
+
   using Queues = std::map<BrokerId, std::deque<TopicPartition>>;
   struct Pass {
     const backup::ClusterView& view;
@@ -47,9 +53,11 @@ class Copier {
   };
 
   runtime::Task<Result<>> run(Pass pass);
+  void give_up(Pass& pass);
   void enqueue(Pass& pass, const TopicPartition& partition, Offset target);
   void enqueue_renewals(Pass& pass);
   const backup::Copy* copy_of(const Pass& pass, const TopicPartition& partition) const;
+  bool needs_comparison(const Pass& pass, const TopicPartition& partition) const;
   FetchWish wish_for(const Pass& pass, const TopicPartition& partition) const;
   /// Returns whether a partition advanced or ended.
   runtime::Task<bool> fetch_from(Pass& pass, std::deque<TopicPartition>& queue);
@@ -67,8 +75,9 @@ class Copier {
   const WriterOptions& options_;
   /// The leader epoch in which the source last confirmed that it continues the copy.
   std::map<backup::CopyId, Epoch> confirmed_;
-  /// Those whose last batch the source has confirmed on its present connection.
-  std::set<TopicPartition> compared_;
+  /// Those whose last batch a broker has confirmed on its present connection.
+  std::map<BrokerId, std::set<TopicPartition>> compared_;
+  Duration progress_interval_ = usual_progress_interval;
   std::set<TopicPartition> active_, active_before_;
   Failures renewal_failures_;
   bool has_outdated_ = false;

@@ -76,7 +76,6 @@ Task<Result<>> Cutter::prepare(Attempt& attempt) {
   importing_.clear();
   CO_TRY(view_, co_await survey());
   backup::State& state = recorder_.state();
-  CO_TRY(co_await probe_share_groups());
   co_await settings_.read_cluster(view_, state);
   std::vector<std::string> probes =
       hidden_.begin_probe(state, view_, options_.selection, clock().now());
@@ -91,6 +90,7 @@ Task<Result<>> Cutter::prepare(Attempt& attempt) {
   }
   recorder_.follow(view_, hidden);
   co_await leave_out_imports();
+  recorder_.note_retention(clock().wall());
   if (is_offsets_log_denied_ || hidden.contains(std::string(backup::offsets_topic))) {
     co_await settings_.fetch_group_offsets(state);
   } else {
@@ -117,17 +117,6 @@ Task<Result<>> Cutter::prepare(Attempt& attempt) {
   const backup::Offsets starts =
       co_await source_.list_offsets(view_, all, LogEnd::earliest, attempt.failures);
   recorder_.note_starts(starts, now);
-  co_return Result<>();
-}
-
-/// A user who may read the share groups need not see their topic. Each denial is audited.
-Task<Result<>> Cutter::probe_share_groups() {
-  if (!view_.has_share_groups && !hides_share_groups_) {
-    std::vector<std::string> names(1, std::string(backup::shares_topic));
-    CO_TRY(const std::set<std::string> denied, co_await source_.hidden(std::move(names)));
-    hides_share_groups_ = !denied.empty();
-  }
-  view_.has_share_groups |= hides_share_groups_;
   co_return Result<>();
 }
 

@@ -30,7 +30,6 @@ class Cutter {
 
   runtime::Task<Result<backup::ClusterView>> survey();
   runtime::Task<Result<>> prepare(Attempt& attempt);
-  runtime::Task<Result<>> probe_share_groups();
   runtime::Task<> leave_out_imports();
   runtime::Task<Result<>> take_cut(Attempt& attempt);
   runtime::Task<Result<bool>> read_ends(Attempt& attempt, bool holds);
@@ -53,7 +52,6 @@ class Cutter {
   backup::HiddenTopics hidden_;
   std::set<std::string> importing_;
   std::vector<std::string> renewal_problems_;  // that were reported last
-  bool hides_share_groups_ = false;
   bool is_offsets_log_denied_ = false, is_hold_denied_ = false, needed_hold_ = false;
 };
 

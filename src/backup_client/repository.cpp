@@ -205,15 +205,19 @@ Task<Result<bool>> Repository::have_points_changed(Points before) {
 Task<Result<StoredPoint>> Repository::read_point(std::uint64_t number) {
   const auto listed = points_.find(number);
   if (listed == points_.end()) co_return about(point_key(number), {.cause = Cause::not_found});
-  const remote::ListedObject object = listed->second;
+  co_return co_await read_point(number, listed->second.size, listed->second.version);
+}
+
+Task<Result<StoredPoint>> Repository::read_point(std::uint64_t number, std::uint64_t bytes,
+                                                 std::string version) {
   StoredPoint point;
-  Check decode = [&point, number](BytesView bytes) -> Result<> {
-    TRY(point, backup::decode_point(bytes));
+  Check decode = [&point, number](BytesView content) -> Result<> {
+    TRY(point, backup::decode_point(content));
     if (point.header.number == number) return {};
     return fail(ErrorCode::corrupt_message, "it was written under another name");
   };
-  const remote::ObjectRange whole{{0, object.size}, object.size, object.version};
-  CO_TRY(co_await download(object.key, whole, std::move(decode)));
+  const remote::ObjectRange whole{{0, bytes}, bytes, std::move(version)};
+  CO_TRY(co_await download(point_key(number), whole, std::move(decode)));
   co_return point;
 }
 
@@ -293,16 +297,14 @@ Task<Result<>> Repository::create_point(std::uint64_t number, BytesView point) {
 Task<Result<>> Repository::check_is_newest(std::uint64_t number) {
   const std::string key = point_key(number);
   if (!points_.contains(number)) co_return about(key, {.cause = Cause::not_found});
-  const remote::ObjectRange first_byte{{0, 1}, points_.at(number).size};
-  const auto found = co_await download(key, first_byte, [](BytesView) { return Result<>(); });
+  const Result<> found = co_await probe_point(number, points_.at(number).size);
   // The listing comes second, so it has a later point if `prune` has deleted this one.
   const auto later = co_await store_->list_after(history() + "points/", key);
   if (!later) co_return std::unexpected(later.error());
   for (const remote::ListedObject& one : *later) {
     if (point_number(one.key)) co_return about(one.key, {.cause = Cause::exists});
   }
-  CO_TRY(found);
-  co_return Result<>();
+  co_return found;
 }
 
 Task<Result<>> Repository::remove_point(std::uint64_t number) {

@@ -36,17 +36,6 @@ Task<Result<std::map<std::uint64_t, std::uint64_t>>> Repository::list_points_fro
   co_return sizes;
 }
 
-Task<Result<>> Repository::check_point(std::uint64_t number, std::uint64_t bytes) {
-  Check decode = [number](BytesView content) -> Result<> {
-    TRY(const backup::StoredPoint point, backup::decode_point(content));
-    if (point.header.number == number) return {};
-    return fail(ErrorCode::corrupt_message, "it was written under another name");
-  };
-  const remote::ObjectRange whole{{0, bytes}, bytes};
-  CO_TRY(co_await download(point_key(number), whole, std::move(decode)));
-  co_return Result<>();
-}
-
 Task<Result<>> Repository::probe_point(std::uint64_t number, std::uint64_t bytes) {
   Check accept = [](BytesView) { return Result<>(); };
   const remote::ObjectRange first_byte{{0, 1}, bytes};

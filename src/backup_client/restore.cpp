@@ -34,6 +34,8 @@ class Restore {
     CO_TRY(co_await records.check());
     for (const PlannedTopic& topic : plan().topics)
       result_.bytes[topic.source] = records.bytes_of(topic.source);
+    CO_TRY(backup::check_lowered_retention(request(), result_.point, plan(), records.oldest(),
+                                           records.sizes(), clock().wall()));
     CO_TRY(plan_retention(records));
     CO_TRY(co_await create_topics(client::Admin::Effect::validate_only));
     SpaceWatch space(target_, request(), plan());
@@ -65,6 +67,7 @@ class Restore {
  private:
   const backup::RestoreRequest& request() const { return options_.request; }
   backup::RestorePlan& plan() { return result_.plan; }
+  runtime::Clock& clock() { return repository_.shard().clock(); }
 
   Task<Result<backup::TargetFacts>> examine_target() {
     backup::TargetFacts facts;
@@ -114,7 +117,7 @@ class Restore {
     const std::uint64_t last = repository_.points().rbegin()->first;
     const std::optional<std::int64_t> time = request().at;
     if (!time) co_return last;
-    const std::int64_t soon = to_timestamp(repository_.shard().clock().wall()) + 60'000;
+    const std::int64_t soon = to_timestamp(clock().wall()) + 60'000;
     if (*time > soon)
       plan().notes.push_back(
           fmt::format("{} is in the future; check the time zone of --at", utc_text(*time)));
@@ -162,7 +165,7 @@ class Restore {
 
   Result<> plan_retention(const RecordRestore& records) {
     return backup::plan_retention(request(), result_.point, plan(), records.oldest(),
-                                  repository_.shard().clock().wall());
+                                  clock().wall());
   }
 
   /// Records also expire during a long import.
@@ -195,14 +198,34 @@ class Restore {
                         {},
                         {topic->settings.begin(), topic->settings.end()}});
       }
-      if (some.empty()) break;
-      CO_TRY(const auto answers, co_await target_.admin.create_topics(std::move(some), effect));
+      CO_TRY(co_await create_within_quota(std::move(some), effect));
+    }
+    co_return Result<>();
+  }
+
+  /// A validation also uses the quota, so a repeated command would be rejected again. The quota is
+  /// checked last, so a throttled topic is valid.
+  Task<Result<>> create_within_quota(std::vector<client::NewTopic> topics,
+                                     client::Admin::Effect effect) {
+    const bool is_real = effect == client::Admin::Effect::real;
+    while (!topics.empty()) {
+      CO_TRY(const auto answers, co_await target_.create_topics(topics, effect));
+      std::set<std::string> throttled;
       for (const client::Answered& answer : answers) {
         // A repeated request finds its own topic. The import mark tells that from another one.
-        const bool is_repeated = answer.error == ErrorCode::topic_already_exists &&
-                                 effect == client::Admin::Effect::real;
-        if (answer.error != ErrorCode::none && !is_repeated) co_return co_await explain(answer);
+        const bool is_repeated = answer.error == ErrorCode::topic_already_exists && is_real;
+        if (answer.error == ErrorCode::throttling_quota_exceeded) {
+          if (is_real) throttled.insert(answer.name);
+        } else if (answer.error != ErrorCode::none && !is_repeated) {
+          co_return co_await explain(answer);
+        }
       }
+      std::erase_if(topics, [&](const auto& topic) { return !throttled.contains(topic.name); });
+      if (topics.empty()) break;
+      if (!std::exchange(is_throttled_, true) && options_.on_wait)
+        options_.on_wait("the quota controller_mutation_rate delays the creation of the topics");
+      const bool has_slept = co_await clock().sleep_for(std::chrono::seconds(1));
+      if (!has_slept) co_return fail(ErrorCode::request_timed_out, "cancelled");
     }
     co_return Result<>();
   }
@@ -225,8 +248,8 @@ class Restore {
     if (setting == topic.settings.end()) co_return false;
     std::vector<client::NewTopic> probe(1, {topic.target, 1, topic.replication_factor, {}, {}});
     probe.front().configs.insert(*setting);
-    const auto answers = co_await target_.admin.create_topics(std::move(probe),
-                                                              client::Admin::Effect::validate_only);
+    const auto answers =
+        co_await target_.create_topics(std::move(probe), client::Admin::Effect::validate_only);
     co_return answers && !answers->empty() && answers->front().error == ErrorCode::invalid_config;
   }
 
@@ -340,6 +363,7 @@ class Restore {
   Clients& target_;
   RestoreOptions options_;
   Restoration& result_;
+  bool is_throttled_ = false;
 };
 
 }  // namespace

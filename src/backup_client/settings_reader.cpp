@@ -21,6 +21,7 @@ constexpr std::size_t topics_per_request = 200;
 constexpr auto broker_resource = std::to_underlying(client::ResourceKind::broker);
 constexpr auto group_resource = std::to_underlying(client::ResourceKind::group);
 constexpr PartitionIndex from_offset_fetch{-1};
+constexpr const char* acls = "the current ACLs";
 constexpr const char* topic_settings = "the current settings of topics";
 constexpr const char* fetched_offsets = "the groups' offsets";
 
@@ -94,12 +95,13 @@ Task<std::set<std::string>> SettingsReader::read_topics(const backup::ClusterVie
 }
 
 Task<> SettingsReader::read_cluster(const backup::ClusterView& view, State& state) {
-  co_await attempt("the current ACLs", &SettingsReader::read_acls, state);
+  co_await attempt(acls, &SettingsReader::read_acls, state);
   co_await attempt("the current quotas", &SettingsReader::read_quotas, state);
   co_await attempt("the current SCRAM users", &SettingsReader::read_users, state);
   co_await attempt("the current cluster-wide settings", &SettingsReader::read_defaults, state);
   co_await attempt("the current group settings", &SettingsReader::read_group_settings, state);
-  if (view.has_share_groups)
+  // ACLs may hide the topic of the share groups from a user who may read the groups.
+  if (view.has_share_groups || !state.acls.empty() || omitted_.contains(acls))
     co_await attempt("the share groups' offsets", &SettingsReader::read_share_groups, state);
 }
 

@@ -79,7 +79,7 @@ Task<Result<>> StoreCheck::read_next_point(const PointSizes& chain) {
     co_return Result<>();
   }
   const PointSizes::value_type point = point_in_turn(chain, next_point_);
-  CO_TRY(co_await repository_.check_point(point.first, point.second));
+  CO_TRY(co_await repository_.read_point(point.first, point.second));
   rounds_until_point_ = point.second / bytes_per_round;
   co_return Result<>();
 }

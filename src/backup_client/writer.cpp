@@ -142,6 +142,7 @@ class Writer {
     }
     Source source(cluster);
     Copier copier(repository_, source, recorder, options_);
+    if (!unclaimed.empty()) copier.save_progress_early();
     Cutter cutter(clients_, source, recorder, copier, options_, cluster_id);
     StoreCheck check(repository_, options_, recorder.last_point(), replaced);
     Result<> ended;

@@ -32,12 +32,14 @@ struct PointHeader {
   std::vector<std::string> omissions = {};  // what could not be read, apart from records
   /// Of an inexact point: those that were not copied up to the cut. Unknown in format 1.
   std::optional<std::vector<TopicPartition>> lagging = {};
+  /// The writer's. Two writers can make the same cut, and only one may take the point for its own.
+  std::uint64_t session = 0;
 
   auto fields(this auto& self) {
     return std::tie(self.cluster_id, self.number, self.base, self.previous_checksum, self.time,
                     self.kind, self.last_exact, self.last_whole, self.next_copy, self.next_pack,
-                    self.offsets_topic_id, self.selection, self.flaws, self.omissions,
-                    self.lagging);
+                    self.offsets_topic_id, self.selection, self.flaws, self.omissions, self.lagging,
+                    self.session);
   }
   bool is_base() const { return base == number; }
 };

@@ -52,6 +52,7 @@ class Recorder {
   const Point& last_point() const { return last_; }
   /// Null if the partition is not being copied.
   const Copy* copy(const TopicPartition& partition) const;
+  bool may_be_compacted(const std::string& topic) const;
 
   /// Whether the cluster has lost all its topics, including __consumer_offsets, but not its ID.
   bool is_of_rebuilt_cluster(const ClusterView& view, const std::set<std::string>& hidden) const;
@@ -60,6 +61,8 @@ class Recorder {
   /// Adds new topics and partitions. Only a complete view removes topics, other than `hidden` ones.
   void follow(const ClusterView& view, const std::set<std::string>& hidden);
   void drop_topic(const std::string& name);
+  /// Compares the topics' retention with that of the last point.
+  void note_retention(WallTime now);
   /// REQUIRES: they were read before the cut, because a later start may exclude records that a
   /// group of the cut has yet to read.
   void note_starts(const Offsets& starts, WallTime now);

@@ -117,6 +117,11 @@ Result<> check_additions(const RestoreRequest& request, const RestorePlan& plan,
 /// expired at the point. `oldest` has the lowest timestamp of each source topic.
 Result<> plan_retention(const RestoreRequest& request, const Point& point, RestorePlan& plan,
                         const std::map<std::string, std::int64_t>& oldest, WallTime now);
+/// Fails if a limit that was lowered shortly before the point would delete restored records.
+Result<> check_lowered_retention(const RestoreRequest& request, const Point& point,
+                                 const RestorePlan& plan,
+                                 const std::map<std::string, std::int64_t>& oldest,
+                                 const std::map<TopicPartition, std::int64_t>& sizes, WallTime now);
 /// Notes the topics that exceed retention.bytes.
 void note_oversized(RestorePlan& plan, const std::map<TopicPartition, std::int64_t>& sizes);
 /// False for the state of a cluster, as opposed to an operator's choice.

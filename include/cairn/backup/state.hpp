@@ -28,10 +28,17 @@ struct Topic {
   bool has_settings = false;  // false: they could not be read
   Settings overrides = {};
   Settings effective = {};  // of the keys below
+  /// The values of retention_keys before their last change, and when a writer saw that change.
+  Settings earlier_retention = {};
+  std::int64_t retention_changed = 0;
 
+  /// A change within an hour before a point may be the mistake that its restore is meant to undo.
+  bool has_recent_change(std::int64_t time) const {
+    return !earlier_retention.empty() && time - retention_changed < 3'600'000;
+  }
   auto fields(this auto& self) {
     return std::tie(self.id, self.partitions, self.replication_factor, self.has_settings,
-                    self.overrides, self.effective);
+                    self.overrides, self.effective, self.earlier_retention, self.retention_changed);
   }
   bool operator==(const Topic&) const = default;
 };
@@ -45,6 +52,8 @@ inline constexpr const char* inherited_keys[] = {"cleanup.policy",
                                                  "retention.bytes",
                                                  "retention.ms",
                                                  "segment.ms"};
+inline constexpr const char* retention_keys[] = {"cleanup.policy", "retention.bytes",
+                                                 "retention.ms"};
 inline constexpr const char* compaction_keys[] = {"delete.retention.ms", "max.compaction.lag.ms",
                                                   "min.cleanable.dirty.ratio",
                                                   "min.compaction.lag.ms"};

@@ -11,7 +11,8 @@ namespace cairn::backup_client {
 
 struct Clients {
   Clients(runtime::Shard& shard, runtime::Network& network, const client::ClientOptions& options)
-      : admin(shard, network, options),
+      : network(network),
+        admin(shard, network, options),
         access(shard, network, options),
         shares(shard, network, options) {}
   runtime::Task<> stop();
@@ -23,7 +24,11 @@ struct Clients {
   runtime::Task<Result<backup::Rows<backup::QuotaEntity, std::map<std::string, double>>>> quotas();
   /// The keys that are set for the resource itself. A sensitive one has no value.
   runtime::Task<Result<client::Configs>> own_settings(backup::ConfigResource resource);
+  /// On a connection of its own, because a broker mutes one that exceeds controller_mutation_rate.
+  runtime::Task<Result<std::vector<client::Answered>>> create_topics(
+      std::vector<client::NewTopic> topics, client::Admin::Effect effect);
 
+  runtime::Network& network;
   client::Admin admin;
   client::AccessAdmin access;
   client::ShareAdmin shares;

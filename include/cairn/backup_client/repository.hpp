@@ -73,8 +73,9 @@ class Repository {
   runtime::Task<Result<std::map<std::uint64_t, std::uint64_t>>> list_points_from(
       std::uint64_t first);
   /// Fails unless the point has that size and can be decoded. It need not be in points().
-  runtime::Task<Result<>> check_point(std::uint64_t number, std::uint64_t bytes);
-  /// The same, but it reads only one byte.
+  runtime::Task<Result<backup::StoredPoint>> read_point(std::uint64_t number, std::uint64_t bytes,
+                                                        std::string version = {});
+  /// Fails unless the point has that size. It reads only one byte.
   runtime::Task<Result<>> probe_point(std::uint64_t number, std::uint64_t bytes);
   runtime::Task<Result<>> remove_point(std::uint64_t number);
 

@@ -23,6 +23,7 @@ struct RestoreOptions {
   bool is_dry_run = false;
   std::function<void(const Restoration&)> on_planned = {};
   OnProgress on_progress = {};
+  std::function<void(const std::string& why)> on_wait = {};
 };
 
 /// Fills `restoration` as far as it gets. REQUIRES: the repository's history is open.

@@ -93,7 +93,8 @@ runtime::Task<int> run_restore(Session& session, Globals globals, RestoreArgumen
   backup_client::RestoreOptions options{
       .request = arguments.request,
       .is_dry_run = arguments.dry_run,
-      .on_progress = progress_bar(session, progress, "restoring")};
+      .on_progress = progress_bar(session, progress, "restoring"),
+      .on_wait = [](const std::string& why) { fmt::print(stderr, "cairn: {}\n", why); }};
   backup::RestoreRequest& request = options.request;
   if (!request.at_text.empty()) request.at = parse_backup_time(request.at_text, now).value_or(0);
   for (const auto& [key, value] : read_configs(arguments.configs))

@@ -72,6 +72,36 @@ def test_acls_quotas_users_and_settings_return_with_the_manuals_permissions(clus
     backup.once("--exclude", "private")
 
 
+@pytest.mark.cluster(start=False, share_coordinator_state_topic_replication_factor=1, share_coordinator_state_topic_min_isr=1)
+def test_a_user_with_a_few_topics_copies_share_groups_and_is_denied_nothing(cluster, cli, folder, target):
+    copier = secure(cluster)("copier")
+    cli("topic", "create", "t")
+    cli("produce", "t", stdin="a\nb\n")
+    cli("group", "reset", "workers", "--share", "--topic", "t", "--to", 1)
+    for resource in (*(("--topic", name) for name in ("t", "__consumer_offsets", "__transaction_state")), ("--group", "*"), ("--cluster",)):
+        cli("acl", "allow", "--principal", "copier", "--operation", "All", *resource)
+    backup = Backup(copier, folder / "backup")
+    backup.once("--topic", "t")
+    assert "access_denied" not in cli.attempt("doctor", "--json").stdout
+    target("restore", backup.url, "--topic", "t")
+    assert target("consume", "t", "--share", "workers", "--count", 1) == "b\n"
+
+
+def test_verify_misses_the_last_exact_point_if_only_later_chains_are_left(cluster, cli, folder):
+    copier = Backup(secure(cluster)("copier"), folder / "backup")
+    cli("topic", "create", "t")
+    grant_as_the_manual_says(cli, "for the backup")
+    copier.once()
+    cli("acl", "deny", "--principal", "copier", "--operation", "Read", "--topic", "t")
+    cli("produce", "t", stdin="unreadable\n")
+    while cli.json("backup", "prune", copier.url, "--keep", "0s", "--dry-run")["deleted_points"] == 0:
+        copier.once(code=3)
+    cli("backup", "prune", copier.url, "--keep", "0s")
+    cli("backup", "verify", copier.url)
+    copier.files("points")[0].unlink()
+    assert "000001, the newest exact point, is missing" in cli.json("backup", "verify", copier.url, code=1)["problems"][0]
+
+
 def test_what_a_user_may_not_read_or_import_is_named_at_once(cluster, cli, folder, target):
     copier = secure(cluster)("copier")
     for topic in ("open", "closed"):

@@ -2,6 +2,7 @@
 """The fixtures of the backup tests."""
 import pytest
 from backups import Backup
+from s3_mock import KEY_ID, SECRET, S3Mock
 
 from clusters import temporary_cluster
 from command_line import Cli
@@ -11,6 +12,14 @@ from command_line import Cli
 def backup(cli, folder):
     """Of `cluster`, in a folder."""
     return Backup(cli, folder / "backup")
+
+
+@pytest.fixture
+def s3(monkeypatch):
+    monkeypatch.setenv("AWS_ACCESS_KEY_ID", KEY_ID)
+    monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", SECRET)
+    with S3Mock() as server:
+        yield server
 
 
 @pytest.fixture

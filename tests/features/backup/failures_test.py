@@ -1,18 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 """Backups and restores that are interrupted, damaged, or run against a cluster that fails."""
+import contextlib
 import os
 import shutil
 import signal
 import subprocess
 import time
+import types
 
 import pytest
-from backups import await_point, bounds, lines, records, refusal, values
-from s3_mock import KEY_ID, SECRET, S3Mock
+from backups import Backup, await_point, bounds, lines, records, refusal, values
 
 import wire
 from cairn_process import CAIRN, run
+from chaos_cluster import SmallDisk
 from findings import Operator
+from mounts import private_mounts
 from needs import skip
 from transaction_wire import Owner, write_markers
 from waiting import WAIT_SECONDS, wait_for_records, wait_until
@@ -33,14 +36,6 @@ def flip(path, at):
     content = bytearray(path.read_bytes())
     content[at] ^= 1
     path.write_bytes(content)
-
-
-@pytest.fixture
-def s3(monkeypatch):
-    monkeypatch.setenv("AWS_ACCESS_KEY_ID", KEY_ID)
-    monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", SECRET)
-    with S3Mock() as server:
-        yield server
 
 
 @pytest.mark.cluster(shared=True)
@@ -234,6 +229,56 @@ def test_a_source_whose_files_were_replaced_is_not_taken_for_the_same(node, cli,
     assert values(target, "t") == ["first", "kept", "last"]
     backup.once("--drop-topics")
     assert "has no topics, because all were deleted" in refusal(cli, "restore", backup.url)
+
+
+def test_a_replaced_log_of_the_same_length_and_epoch_is_copied_anew(node, cli, backup, target, folder):
+    data = node.directory / "data"
+    cli("topic", "create", "t")
+    node.stop()
+    shutil.copytree(data, folder / "snapshot")
+    node.start()
+    cli("produce", "t", stdin="lost\n")
+    backup.once()
+    node.stop()
+    shutil.rmtree(data)
+    shutil.copytree(folder / "snapshot", data)
+    node.start()
+    cli("produce", "t", stdin="kept\n")
+    backup.once(code=3)
+    target("restore", backup.url)
+    assert values(target, "t") == ["kept"]
+
+
+def test_a_writer_saves_its_progress_at_once_after_one_that_left_packs(cli, backup):
+    """A point is what lets `prune` delete the packs of killed writers."""
+    fill_in_steps(cli, backup, steps=2)
+    backup.files("points")[-1].unlink()
+    cli("produce", "t", stdin=("x" * 999_999 + "\n") * 40)
+    backup.once()
+    assert [one["kind"] for one in backup.listed("--points")["points"]] == ["exact", "partial", "exact"]
+
+
+def test_a_failed_run_leaves_no_packs_in_a_full_folder(cli, folder):
+    if not private_mounts():
+        skip("needs root")
+    cli("topic", "create", "t")
+    cli("produce", "t", stdin=("x" * 999_999 + "\n") * 70)
+    with contextlib.closing(SmallDisk(types.SimpleNamespace(directory=folder), "60m")) as disk:
+        backup = Backup(cli, disk.root / "backup")
+        assert "space" in refusal(cli, "backup", "run", backup.url, "--once")
+        assert backup.files("packs") == []
+
+
+@pytest.mark.staged
+def test_a_restore_waits_for_the_quota_of_topic_creations(cli, backup, target):
+    """The validation leaves a debt of 9 s, for which the broker mutes its connection."""
+    cli("topic", "create", "a")
+    cli("topic", "create", "b", "--partitions", 100)
+    backup.once()
+    target("quota", "set", "--user", "ANONYMOUS", "controller_mutation_rate=5")
+    done = target.attempt("restore", backup.url, "--timeout", 5)
+    assert done.returncode == 0 and "controller_mutation_rate delays" in done.stderr, done.stderr
+    assert bounds(target, "b") == bounds(cli, "b")
 
 
 def test_two_writers_and_two_clusters_overwrite_nothing(cli, backup, target, folder):

@@ -77,30 +77,68 @@ def test_a_restore_that_does_not_fit_leaves_space_for_other_topics(folder):
         assert shutil.disk_usage(disk.root).free > DISK_BYTES // 8
 
 
-@pytest.mark.cluster(log_cleaner_backoff_ms=NEVER_MS, log_initial_task_delay_ms=NEVER_MS)
-def test_retention_bytes_waits_for_the_first_cleaning_also_after_a_kill(cli, backup):
+def back_up_an_oversized_table(cli, backup):
     cli("topic", "create", "t", "-c", "cleanup.policy=compact,delete", "-c", f"retention.bytes={2 * MIB}", "-c", f"segment.bytes={MIB}")
     cli("produce", "t", "-K", ":", stdin=lines(0, 100, "live{0}:v"))
     write_mebibytes(cli, "t", 6, "-k", "busy")
     backup.once()
+
+
+def await_two_passes_of_retention(cli, *options):
+    for name in ("one-pass", "another-pass"):
+        cli("topic", "create", name, "-c", "retention.ms=1", *options)
+        cli("produce", name, stdin="x\n")
+        wait_until(lambda name=name: bounds(cli, name) == [(1, 1)], "a pass of retention")
+
+
+def assert_is_compacted_whole(cli):
+    wait_for_records(lambda: len(records(cli, "t")) < 120, "the compaction")
+    assert sum(one["key"].startswith("live") for one in records(cli, "t")) == 100
+
+
+@pytest.mark.cluster(log_cleaner_backoff_ms=NEVER_MS, log_initial_task_delay_ms=NEVER_MS)
+def test_retention_bytes_waits_for_the_cleaner_also_after_a_kill(cli, backup):
+    back_up_an_oversized_table(cli, backup)
     with temporary_cluster(1, log_cleaner_backoff_ms=NEVER_MS) as cluster:
         target, node = Cli(cluster.bootstrap), cluster.nodes[0]
         assert "exceeds retention.bytes" in target("restore", backup.url)
         node.kill()
-        node.settings |= PROMPT_RETENTION | {"log.cleaner.enable": "false"}
+        node.settings |= PROMPT_RETENTION | {"log.cleaner.io.max.bytes.per.second": 1}
         node.start()
-        for name in ("one-pass", "another-pass"):
-            target("topic", "create", name, "-c", "retention.ms=1")
-            target("produce", name, stdin="x\n")
-            wait_until(lambda name=name: bounds(target, name) == [(1, 1)], "a pass of retention")
+        await_two_passes_of_retention(target)
         assert bounds(target, "t") == bounds(cli, "t")
         node.stop()
-        node.settings |= {"log.cleaner.enable": "true", "log.cleaner.backoff.ms": 100}
+        node.settings |= {"log.cleaner.io.max.bytes.per.second": 10**9}
         node.start()
-        wait_for_records(lambda: len(records(target, "t")) < 120, "the compaction")
-        assert sum(one["key"].startswith("live") for one in records(target, "t")) == 100
+        assert_is_compacted_whole(target)
         target("config", "set", "topic", "t", "retention.bytes=1")
         wait_until(lambda: bounds(target, "t")[0][0] > 0, "retention after the cleaning")
+
+
+@pytest.mark.cluster(log_cleaner_backoff_ms=NEVER_MS, log_initial_task_delay_ms=NEVER_MS)
+def test_retention_bytes_waits_for_the_cleaner_on_a_replica_that_missed_the_import(cli, backup):
+    back_up_an_oversized_table(cli, backup)
+    with temporary_cluster(2, log_cleaner_backoff_ms=NEVER_MS, log_retention_check_interval_ms=100, log_initial_task_delay_ms=0) as cluster:
+        target = Cli(cluster.bootstrap)
+        target("restore", backup.url, "-r", 1)
+        other = str(3 - target.json("topic", "describe", "t")[0]["partitions"][0]["leader"])
+        target("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", other, "--wait")
+        await_two_passes_of_retention(target, "--assign", other)
+        assert bounds(target, "t") == bounds(cli, "t")
+        target("config", "set", "broker", "default", "log.cleaner.backoff.ms=100")
+        assert_is_compacted_whole(target)
+
+
+@pytest.mark.cluster(log_initial_task_delay_ms=NEVER_MS)
+def test_a_point_after_a_mistaken_retention_setting_is_not_restored_with_it(cli, backup, target):
+    cli("topic", "create", "t", "-c", "retention.ms=-1")
+    cli("produce", "t", "--timestamp", "-30d", stdin="old\n")
+    backup.once()
+    cli("config", "set", "topic", "t", "retention.ms=1000")
+    backup.once()
+    assert "add --config retention.ms=-1" in refusal(target, "restore", backup.url)
+    target("restore", backup.url, "--config", "retention.ms=-1")
+    assert values(target, "t") == ["old"]
 
 
 @pytest.mark.cluster(log_retention_check_interval_ms=100, log_initial_task_delay_ms=0)

@@ -164,6 +164,49 @@ TEST(RestoreRetention, stops_only_a_restore_that_would_lose_much_RST7) {
   EXPECT_FALSE(passes(7 * day, day));
 }
 
+TEST(RestoreRetention, rejects_a_limit_that_was_lowered_shortly_before_the_point_RST12) {
+  Point point = point_of(PointKind::exact);
+  Topic& topic = point.state.topics["orders"];
+  const auto check = [&](const RestoreRequest& request, std::int64_t age) {
+    const std::int64_t now = point.header.time;
+    return failure_of(
+        check_lowered_retention(request, point, plan_restore(request, point, {}).value(),
+                                {{"orders", now - age}}, {{second, mib}}, from_timestamp(now)));
+  };
+  topic.retention_changed = point.header.time - minute;
+  topic.earlier_retention = {{"retention.ms", "-1"}};
+  EXPECT_THAT(check({}, day), HasSubstr("--config retention.ms=-1"));
+  EXPECT_EQ(check({}, minute), "");
+  EXPECT_EQ(check({.allows_expired = true}, day), "");
+  EXPECT_EQ(check({.extends_retention = true}, day), "");
+  EXPECT_EQ(check({.overrides = {{"retention.ms", "5"}}}, day), "");
+  topic.earlier_retention = {{"cleanup.policy", "compact"}, {"retention.ms", "3600000"}};
+  EXPECT_THAT(check({}, day), HasSubstr("was lowered"));
+  topic.earlier_retention = topic.effective;
+  topic.effective["retention.bytes"] = "1000";
+  EXPECT_THAT(check({}, day), HasSubstr("--config retention.bytes=-1"));
+  topic.retention_changed -= hour;
+  EXPECT_EQ(check({}, day), "");
+}
+
+TEST(BackupPoint, differs_from_the_same_cut_of_another_writer) {
+  const PointHeader cut{.time = day, .kind = PointKind::exact};
+  EXPECT_NE(Recorder({}, 1).encode_next(cut), Recorder({}, 2).encode_next(cut));
+}
+
+TEST_F(Backup, keeps_the_retention_from_before_a_series_of_changes) {
+  const auto change = [this](const char* value) {
+    recorder.state().topics.at("orders").effective["retention.ms"] = value;
+    recorder.note_retention(now);
+    return store_point().state.topics.at("orders").earlier_retention;
+  };
+  EXPECT_THAT(change("-1"), IsEmpty());
+  EXPECT_EQ(change("1000"), (Settings{{"retention.ms", "-1"}}));
+  EXPECT_EQ(change("2000"), (Settings{{"retention.ms", "-1"}}));
+  now += 2h;
+  EXPECT_EQ(change("3000"), (Settings{{"retention.ms", "2000"}}));
+}
+
 TEST(RestoreRetention, says_how_to_undo_an_extension) {
   const Point point = point_of(PointKind::exact);
   RestorePlan plan = plan_restore({}, point, {}).value();
