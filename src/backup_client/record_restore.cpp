@@ -11,8 +11,9 @@ using runtime::Task;
 
 namespace {
 
-/// Five full packs: a store gives each connection only a part of its rate.
-constexpr std::uint64_t bytes_read_ahead = std::uint64_t{160} << 20;
+/// Eight full packs: a store gives each connection only a part of its rate, and a download that has
+/// ended keeps its place until its pack is imported.
+constexpr std::uint64_t bytes_read_ahead = std::uint64_t{256} << 20;
 constexpr std::ptrdiff_t starts_per_request = 500;
 /// Small packs are imported together.
 constexpr std::uint64_t bytes_per_import = std::uint64_t{16} << 20;
