@@ -14,6 +14,7 @@ COPY src src
 ARG CAIRN_COMMIT=
 RUN cmake --preset release -D CCACHE=OFF -D "CAIRN_COMMIT=$CAIRN_COMMIT" \
     && cmake --build --preset release --target cairnd cairn \
+    && cmake -D objcopy=objcopy -D program=build/release/bin/cairnd -D output=build/symbols/cairnd.debug -P cmake/write_symbols.cmake \
     && strip build/release/bin/cairnd build/release/bin/cairn
 
 FROM debian:12-slim AS system
@@ -31,6 +32,7 @@ FROM scratch
 COPY --from=system / /
 ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 COPY --from=build /source/build/release/bin/cairnd /source/build/release/bin/cairn /usr/local/bin/
+COPY --from=build /source/build/symbols/cairnd.debug.gz /usr/local/lib/cairn/
 COPY docker/single.properties /etc/cairn/
 COPY docker/client-files docker/health docker/layout docker/probe docker/run docker/start /usr/local/lib/cairn/
 RUN /usr/local/lib/cairn/layout && cairnd --version

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/base/text.hpp>
+#include <cairn/base/version.hpp>
 #include <cairn/broker/request_metrics.hpp>
 
 #include "disk_exposure.hpp"
@@ -120,6 +121,21 @@ void add_process(const runtime::ProcessUsage& usage, double idle, std::vector<Sa
                      "CPU time used by the process, in seconds.",
                      {},
                      usage.cpu_seconds,
+                     {}});
+  for (const auto& [log, lines] : {std::pair("node", usage.dropped_log_lines),
+                                   std::pair("audit", usage.dropped_audit_entries)}) {
+    samples.push_back({"cairn_logging_dropped_lines_total",
+                       MetricKind::counter,
+                       "Lines that were dropped, because their stream or file blocked or failed.",
+                       {{"log", log}},
+                       lines,
+                       {}});
+  }
+  samples.push_back({"cairn_build_info",
+                     MetricKind::gauge,
+                     "Always 1. The labels name the node's release.",
+                     {{"version", std::string(version())}, {"commit", std::string(build_commit())}},
+                     1,
                      {}});
   add_gauge(samples, "process_start_time_seconds",
             "Start time of the process, in seconds since the Unix epoch.", usage.started);

@@ -8,8 +8,10 @@
 #include <unistd.h>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/version.hpp>
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/runtime/asio.hpp>
+#include <cairn/runtime/process_output.hpp>
 #include <cairn/server/node.hpp>
 #include <cairn/setup/configuration.hpp>
 #include <cairn/setup/private_tmp.hpp>
@@ -35,7 +37,7 @@ setup::Environment process_environment() {
 }
 
 void complain(std::string_view line) {
-  std::fprintf(stderr, "cairnd: %.*s\n", static_cast<int>(line.size()), line.data());
+  runtime::asio::complain_in_background(fmt::format("cairnd: {}", line));
 }
 
 /// Kerberos and libcurl use the file and the proxy that Java was told of. REQUIRES: one thread.
@@ -229,8 +231,8 @@ void tell_harnesses(BrokerId id, const CommandLine& line) {
       id);
   logging::info("{}", message);
   if (!line.image_variables) return;
-  std::printf("%s\n", message.c_str());  // some harnesses read only a container's standard output
-  std::fflush(stdout);
+  // Some harnesses read only a container's standard output.
+  runtime::asio::print_in_background(message);
 }
 
 runtime::Task<int> run_node(Machine& machine, config::ServerConfig config,
@@ -258,8 +260,7 @@ runtime::Task<int> run_node(Machine& machine, config::ServerConfig config,
   tasks.spawn(start_node(node, course));
   while (!course.started && !course.over()) co_await course.changed.wait();
   if (course.started) {
-    std::printf("%s\n", node.ready_line().c_str());
-    std::fflush(stdout);
+    runtime::asio::print_in_background(node.ready_line());
     if (broker) tell_harnesses(id, line);
     if (!machine.more_data.empty()) {
       logging::info("data shards: {}", machine.more_data.size() + 1);
@@ -304,10 +305,11 @@ int main(int argc, char** argv) {
   int exit_code = 0;
   const auto line = server::parse_command_line(argc, argv, exit_code);
   if (!line) return exit_code;
-  runtime::asio::log_to_stderr(line->log_level);
+  runtime::asio::report_crashes(fmt::format("cairnd {} (commit {})", version(), build_commit()));
   server::configure_libraries();
   runtime::asio::locate_bundled_libraries();
   const std::size_t descriptors = runtime::asio::prepare_process();
+  runtime::asio::log_in_background(line->log_level);
   (void)runtime::asio::process_usage();  // the first look says when the process started
   server::Machine machine;
   machine.descriptors = descriptors;
@@ -317,5 +319,6 @@ int main(int argc, char** argv) {
   machine.stop_data();
   machine.control.shard.stop();
   machine.control.shard.join();
+  runtime::asio::flush_logs();
   return exit_code;
 }

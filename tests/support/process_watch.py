@@ -22,6 +22,7 @@ class WatchedProcess(subprocess.Popen):
 
     def __init__(self, args, *arguments, **options):
         self.is_exit_expected = self.was_found_dead = False
+        self.sent_signal = 0
         super().__init__(args, *arguments, **options)
         words = [args] if isinstance(args, str | bytes | os.PathLike) else args
         self.is_node = any(os.path.basename(str(word)) in NODES for word in words)
@@ -31,6 +32,11 @@ class WatchedProcess(subprocess.Popen):
     def expect_exit(self):
         """For a node that must exit by itself, and whose exit the test observes without wait()."""
         self.is_exit_expected = True
+
+    def send_fatal_signal(self, number):
+        """For a test of what a crash leaves. Any other crash is still a fault."""
+        self.sent_signal = number
+        super().send_signal(number)
 
     def send_signal(self, number):
         if number in ENDING and not self.is_exit_expected:
@@ -45,7 +51,7 @@ class WatchedProcess(subprocess.Popen):
 
     def fault(self):
         command = " ".join(map(str, self.args))[-300:]
-        if -self.returncode in CRASHES:
+        if -self.returncode in CRASHES - {self.sent_signal}:
             return f"crashed with {signal.Signals(-self.returncode).name}: {command}"
         if self.is_node and not self.is_exit_expected:
             return f"a node exited unexpectedly with {self.returncode}: {command}"

@@ -207,6 +207,7 @@ void run_until_done(const std::function<Task<>(Shard&)>& make, Loop loop);
 /// Sends log lines to standard error, through spdlog. "[time] [level] line".
 void log_to_stderr(logging::Level lowest);
 /// Adds the lines of the audit log to a file, or to standard output for "-". Else why it cannot.
+/// A thread writes them: see flush_logs() in process_output.hpp.
 std::expected<void, std::string> audit_to(const std::string& file);
 
 }  // namespace cairn::runtime::asio

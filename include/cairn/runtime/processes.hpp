@@ -32,6 +32,7 @@ struct ProcessUsage {
   double started = 0;           // seconds since 1970
   double resident_bytes = 0;
   double open_files = 0;
+  double dropped_log_lines = 0, dropped_audit_entries = 0;
 };
 
 class Processes {

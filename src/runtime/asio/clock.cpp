@@ -7,6 +7,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include <cairn/runtime/asio.hpp>
+#include <cairn/runtime/process_output.hpp>
 
 namespace cairn::runtime::asio {
 namespace {
@@ -75,6 +76,7 @@ Clock& clock_of(Context& context) {
     const bool at_limit = error.code() == boost::asio::error::no_descriptors;
     logging::error("cannot start an event loop: {}{}", error.code().message(),
                    at_limit ? "; raise the open file limit (ulimit -n)" : "");
+    flush_logs();
     std::_Exit(1);
   }
 }

@@ -7,6 +7,9 @@
 #include <signal.h>
 
 #include <cairn/base/log.hpp>
+#include <cairn/runtime/process_output.hpp>
+
+#include "crash_report.hpp"
 
 namespace cairn::runtime::asio {
 namespace {
@@ -17,6 +20,7 @@ class BlockedSignals {
   BlockedSignals() {
     sigset_t all;
     sigfillset(&all);
+    for (const int number : fatal_signals) sigdelset(&all, number);
     pthread_sigmask(SIG_BLOCK, &all, &before_);
   }
   BlockedSignals(const BlockedSignals&) = delete;
@@ -38,7 +42,10 @@ void run_job(Job& job) {
 
 std::thread start_job_thread(std::function<void()> body) {
   const BlockedSignals blocked;
-  return std::thread(std::move(body));
+  return std::thread([body = std::move(body)] {
+    const SignalStack stack;
+    body();
+  });
 }
 
 std::thread start_required_thread(std::function<void()> body) {
@@ -49,6 +56,7 @@ std::thread start_required_thread(std::function<void()> body) {
         "cannot start a thread: {}; raise the limit of processes (ulimit -u, systemd's TasksMax, "
         "or the container's pids limit) or of memory",
         error.code().message());
+    flush_logs();
     std::_Exit(1);
   }
 }

@@ -1,15 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "log.hpp"
+
 #include <cerrno>
 #include <cstring>
 
 #include <fcntl.h>
-#include <spdlog/sinks/basic_file_sink.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cairn/base/audit.hpp>
 #include <cairn/runtime/asio.hpp>
+#include <cairn/runtime/process_output.hpp>
+
+#include "crash_report.hpp"
+#include "line_queue.hpp"
 
 namespace cairn::runtime::asio {
 namespace {
@@ -35,33 +42,124 @@ void write_line(void* context, logging::Level level, std::string_view line) {
                                              spdlog::string_view_t(line.data(), line.size()));
 }
 
+constexpr const char* log_pattern = "%Y-%m-%dT%H:%M:%S.%eZ %^%l%$ %v";
+constexpr std::size_t queued_log_bytes = std::size_t{1} << 20;
+constexpr std::size_t queued_audit_bytes = std::size_t{16} << 20;
+
+std::atomic<LineQueue*> log_queue = nullptr, audit_queue = nullptr, output_queue = nullptr;
+
+/// spdlog's formatter keeps the last time, so it needs a lock, which must not be held in push().
+class QueuedSink final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
+ public:
+  explicit QueuedSink(LineQueue& queue) : queue_(queue) {}
+
+ private:
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    spdlog::memory_buf_t line;
+    {
+      const std::scoped_lock lock(formatting_);
+      formatter_->format(message, line);
+    }
+    queue_.push({line.data(), line.size()});
+  }
+  void flush_() override {}
+
+  LineQueue& queue_;
+  std::mutex formatting_;
+};
+
+/// It is never destroyed, because a queue's thread may log while the process ends.
+spdlog::logger* queued_logger(LineQueue& queue, const char* pattern) {
+  auto* const logger = new spdlog::logger("cairn", std::make_shared<QueuedSink>(queue));
+  logger->set_pattern(pattern, spdlog::pattern_time_type::utc);
+  logger->set_level(spdlog::level::trace);
+  return logger;
+}
+
+int open_audit_file(const std::string& file) {
+  return ::open(file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+}
+
+/// Follows a rotation by renaming. The old file stays in use while no new one can be created.
+int current_audit_file(const std::string& file, int& descriptor) {
+  struct stat named{}, open{};
+  if (::stat(file.c_str(), &named) == 0 && ::fstat(descriptor, &open) == 0 &&
+      named.st_dev == open.st_dev && named.st_ino == open.st_ino)
+    return descriptor;
+  if (const int next = open_audit_file(file); next >= 0) ::close(std::exchange(descriptor, next));
+  return descriptor;
+}
+
+void report_dropped_entries(std::uint64_t entries) {
+  audit::write("dropped", {{"count", static_cast<std::int64_t>(entries)}});
+  logging::error("dropped audit log entries: count={} cause=the file was blocked or failed",
+                 entries);
+}
+
+void report_audit_failure(int error) {
+  logging::error("cannot write an audit log entry: {}", std::strerror(error));
+}
+
 }  // namespace
 
 void log_to_stderr(logging::Level lowest) {
   static const std::shared_ptr<spdlog::logger> logger = spdlog::stderr_logger_mt("cairn");
-  logger->set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %^%l%$ %v", spdlog::pattern_time_type::utc);
+  logger->set_pattern(log_pattern, spdlog::pattern_time_type::utc);
   logger->set_level(spdlog::level::trace);  // logging::enabled() has decided
   logger->flush_on(spdlog::level::trace);
   logging::set_sink(&write_line, logger.get(), lowest);
 }
 
+void log_in_background(logging::Level lowest) {
+  const auto report = [](std::uint64_t lines) {
+    logging::error("dropped log lines: count={} cause=standard error was blocked or failed", lines);
+  };
+  log_queue = &LineQueue::start({"log", queued_log_bytes, [] { return STDERR_FILENO; }, report});
+  logging::set_sink(&write_line, queued_logger(*log_queue, log_pattern), lowest);
+}
+
+void print_in_background(std::string_view line) {
+  if (output_queue == nullptr)
+    output_queue = &LineQueue::start({"output", queued_log_bytes, [] { return STDOUT_FILENO; }});
+  output_queue.load()->push(fmt::format("{}\n", line));
+}
+
+void complain_in_background(std::string_view line) {
+  log_queue.load()->push(fmt::format("{}\n", line));
+}
+
 std::expected<void, std::string> audit_to(const std::string& file) {
-  static std::shared_ptr<spdlog::logger> logger;
-  if (file == "-") {
-    logger = spdlog::stdout_logger_mt("audit");
-  } else {
-    // Made here, for spdlog would let everybody read it, and throws where it cannot.
-    const int made = ::open(file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
-    if (made < 0) return std::unexpected(std::strerror(errno));
-    ::close(made);
-    logger = spdlog::basic_logger_mt("audit", file);
+  static spdlog::logger* logger = nullptr;
+  std::function<int()> descriptor = [] { return STDOUT_FILENO; };
+  if (file != "-") {
+    int opened = open_audit_file(file);
+    if (opened < 0) return std::unexpected(std::strerror(errno));
+    descriptor = [file, opened]() mutable { return current_audit_file(file, opened); };
   }
-  logger->set_pattern(R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ",%v})", spdlog::pattern_time_type::utc);
-  logger->flush_on(spdlog::level::trace);
-  logger->set_error_handler(
-      [](const std::string& why) { logging::error("cannot write an audit log entry: {}", why); });
+  audit_queue = &LineQueue::start({"audit", queued_audit_bytes, std::move(descriptor),
+                                   report_dropped_entries, report_audit_failure});
+  if (file == "-") output_queue = audit_queue.load();
+  logger = queued_logger(*audit_queue, R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ",%v})");
   audit::set_sink([](std::string_view members) { logger->info("{}", members); });
   return {};
+}
+
+void drain_logs(Duration timeout) {
+  for (const LineQueue* queue : {audit_queue.load(), log_queue.load()}) {
+    if (queue != nullptr) queue->drain(timeout);
+  }
+}
+
+void flush_logs() {
+  constexpr Duration timeout = std::chrono::seconds(1);
+  if (output_queue != nullptr && output_queue != audit_queue) output_queue.load()->drain(timeout);
+  drain_logs(timeout);
+}
+
+std::uint64_t dropped_log_lines() { return log_queue == nullptr ? 0 : log_queue.load()->dropped(); }
+
+std::uint64_t dropped_audit_entries() {
+  return audit_queue == nullptr ? 0 : audit_queue.load()->dropped();
 }
 
 }  // namespace cairn::runtime::asio

@@ -7,10 +7,10 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <pthread.h>
-#include <signal.h>
 
 #include <cairn/runtime/event.hpp>
+
+#include "job.hpp"
 
 namespace cairn::runtime::asio {
 
@@ -45,16 +45,11 @@ void Lookups::begin(const std::shared_ptr<Lookup>& lookup, const std::string& ho
       lookup->ended.set();
     });
   };
-  sigset_t all;
-  sigset_t before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_BLOCK, &all, &before);  // signals are for the main thread
   try {
-    std::thread(std::move(ask)).detach();
+    start_job_thread(std::move(ask)).detach();
   } catch (const std::system_error&) {
     lookup->ended.set();  // no thread to be had: as if nobody knew the name
   }
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 
 Task<std::vector<std::string>> Lookups::addresses(std::string host) {

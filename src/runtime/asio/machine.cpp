@@ -14,6 +14,7 @@
 #include <cairn/runtime/asio.hpp>
 
 #include "control_group.hpp"
+#include "log.hpp"
 #include "lookups.hpp"
 
 namespace cairn::runtime::asio {
@@ -69,7 +70,9 @@ Task<std::string> host_name(Context& context) {
 ProcessUsage process_usage() {
   ProcessUsage usage{.cpu_seconds = seconds_of(CLOCK_PROCESS_CPUTIME_ID),
                      .cpu_seconds_here = seconds_of(CLOCK_THREAD_CPUTIME_ID),
-                     .started = started_at()};
+                     .started = started_at(),
+                     .dropped_log_lines = static_cast<double>(dropped_log_lines()),
+                     .dropped_audit_entries = static_cast<double>(dropped_audit_entries())};
   std::uint64_t pages = 0;
   std::uint64_t resident = 0;
   std::ifstream("/proc/self/statm") >> pages >> resident;
