@@ -71,6 +71,14 @@ if(PROJECT_IS_TOP_LEVEL)  # templates make many functions alike, and each progra
   endif()
   string(APPEND CMAKE_CXX_FLAGS_RELEASE " -ffunction-sections -fdata-sections")
 endif()
+if(PROJECT_IS_TOP_LEVEL)  # from OpenSSF's Compiler Options Hardening Guide for C and C++
+  string(APPEND CMAKE_CXX_FLAGS_RELEASE
+    " -D_GLIBCXX_ASSERTIONS -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3 -fstack-protector-strong -fstack-clash-protection")
+  if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64|amd64)$")
+    string(APPEND CMAKE_CXX_FLAGS_RELEASE " -fcf-protection=full")
+  endif()
+  string(APPEND CMAKE_EXE_LINKER_FLAGS_RELEASE " -Wl,-z,relro,-z,now,-z,noexecstack")
+endif()
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE)
   message(FATAL_ERROR "Choose a preset: cmake --preset test, or cmake --preset release")
 endif()

@@ -14,6 +14,7 @@
 #include <cstring>
 #include <mutex>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <dlfcn.h>
@@ -161,7 +162,7 @@ struct Shim {
   }
   /// Keeps the file reachable whatever becomes of its names.
   void keep(const char* path, std::uint64_t inode) {
-    if (control->journal) link(path, backup(inode).c_str());  // it may be kept already
+    if (control->journal) std::ignore = link(path, backup(inode).c_str());  // may be kept already
   }
   void note(Header header, const std::string& paths = {}, const std::vector<char>& old = {}) {
     if (!control->journal) return;
