@@ -48,6 +48,7 @@ def contents(prefix: pathlib.Path, version: str, info: str) -> dict[str, bytes]:
     files |= {f"{PACKAGE}/prefix/{name}": content for name, content in files_below(prefix, "bin/cairn", "bin/cairnd", "lib/cairn/**/*")}
     notices = files_below(prefix / "share/doc/cairn", "LICENSE", "THIRD-PARTY.md", "licenses/*")
     files |= {f"{info}/{name}": content for name, content in notices}
+    files |= {f"{info}/sboms/{name}": content for name, content in files_below(prefix / "share/doc/cairn", "*.cdx.json")}
     texts = {"METADATA": METADATA.format(version=version), "WHEEL": WHEEL, "entry_points.txt": ENTRY_POINTS}
     return files | {f"{info}/{name}": text.encode() for name, text in texts.items()}
 

@@ -13,6 +13,8 @@ import subprocess
 import sys
 from typing import NamedTuple
 
+from sbom import Component, write_sbom
+
 OLDEST_GLIBC = 28
 GLIBC = re.compile(r"(libc|libm|libdl|libpthread|libresolv|librt|libutil|ld-linux[\w-]*)\.so\.\d+")
 LOADED_WHEN_NEEDED = ("libcurl.so.4", "libgssapi_krb5.so.2")
@@ -74,7 +76,8 @@ def packages_of(environment: pathlib.Path, files: set[str]) -> list[Package]:
     return sorted(packages, key=lambda package: package.name.lower())
 
 
-def write_notices(packages: list[Package], documents: pathlib.Path) -> None:
+def write_notices(packages: list[Package], prefix: pathlib.Path) -> None:
+    documents, components = prefix / "share/doc/cairn", []
     (documents / "licenses").mkdir(parents=True, exist_ok=True)
     lines = ["# Third-party libraries", "",
              "These are compiled in, or bundled in `lib/cairn`. All but Chart.js are the conda-forge packages of that name and",
@@ -83,8 +86,11 @@ def write_notices(packages: list[Package], documents: pathlib.Path) -> None:
     for package in packages:
         use = "compiled in" if package.name in (*COMPILED_IN, "Chart.js") else "bundled in `lib/cairn`"
         lines.append(f"| {package.name} | {package.version} | {package.licence} | {use} |")
+        source = "npm/chart.js" if package.name == "Chart.js" else f"conda/{package.name}"
+        components.append(Component(package.name, package.version, package.licence, source, use))
         (documents / "licenses" / f"{package.name}.txt").write_bytes(b"\n".join(text.read_bytes() for text in package.texts))
     (documents / "THIRD-PARTY.md").write_text("\n".join(lines) + "\n", encoding="utf-8")
+    write_sbom(components, prefix / "bin/cairnd", documents)
 
 
 def main() -> None:
@@ -104,7 +110,7 @@ def main() -> None:
         replace_prefix(file, environment)
         check_glibc(file)
     files = {CERTIFICATES, *(f"lib/{name}" for name in libraries)}
-    write_notices(packages_of(environment, files), prefix / "share/doc/cairn")
+    write_notices(packages_of(environment, files), prefix)
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 """third_party.py BIN_DIR PREFIX: collects the third-party code of the programs in BIN_DIR, for a package.
 
 Copies the shared libraries whose names differ between Debian releases to PREFIX/lib/cairn. Writes the list of all
-libraries, and the licence texts of those that the package contains, to PREFIX/share/doc/cairn. Versions and texts
+libraries, also as an SBOM, and the licence texts of those that the package contains, to PREFIX/share/doc/cairn. Versions and texts
 come from dpkg. A library that LIBRARIES does not list is an error, so that the list cannot become stale."""
 
 import enum
@@ -14,6 +14,8 @@ import shutil
 import subprocess
 import sys
 from typing import NamedTuple
+
+from sbom import Component, write_sbom
 
 
 class Use(enum.Enum):
@@ -105,12 +107,16 @@ def main() -> None:
              "Versions are those of the Debian packages that Cairn was built with. `licenses/` has the licence texts of",
              "the libraries that are compiled in or bundled.", "",
              "| Library | Version | Licence | Copy in use |", "|---|---|---|---|"]
+    components = []
     for library in (one for one in LIBRARIES if one in packages):
         version = output("dpkg-query", "--show", "--showformat=${Version}", packages[library])
         lines.append(f"| {library.name} | {version} | {library.licence} | {library.use.value} |")
+        package = f"deb/debian/{packages[library].partition(':')[0]}"
+        components.append(Component(library.name, version, library.licence, package, library.use.value))
         if library.use in (Use.COMPILED_IN, Use.BUNDLED):
             (documents / "licenses" / f"{library.name}.txt").write_text(licence_text(packages[library]), encoding="utf-8")
     (documents / "THIRD-PARTY.md").write_text("\n".join(lines) + "\n", encoding="utf-8")
+    write_sbom(components, programs / "cairnd", documents)
 
 
 if __name__ == "__main__":

@@ -47,7 +47,7 @@ jobs:
             git config --global --add safe.directory /source
             scripts/package --debian'
           mkdir dist
-          cp build/packages/*.deb build/packages/*.tar.gz dist
+          cp build/packages/*.deb build/packages/*.tar.gz build/packages/*.cdx.json dist
           cp build/packages/THIRD-PARTY.md "dist/THIRD-PARTY-$ARCHITECTURE.md"
       - name: Build the image, and pass a record through it
         run: |
@@ -79,6 +79,7 @@ jobs:
           path: |
             build/packages/*.tar.gz
             build/packages/*.whl
+            build/packages/*.cdx.json
   publish:
     needs: [build, portable]
     runs-on: ubuntu-latest

@@ -37,7 +37,7 @@ def root(request, debootstrap, packages):
 
 
 def test_the_checksums_match(packages):
-    assert len(run("sha256sum", "--check", "--strict", "SHA256SUMS", cwd=packages).splitlines()) == 5
+    assert len(run("sha256sum", "--check", "--strict", "SHA256SUMS", cwd=packages).splitlines()) == 9
 
 
 def test_archive_runs(root):

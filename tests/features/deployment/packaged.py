@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What every package must contain and do."""
+import gzip
+import json
 import re
 
 from markdown_links import broken_links
@@ -25,6 +27,9 @@ def documents_are_complete(prefix, libraries):
     table = (documents / "THIRD-PARTY.md").read_text()
     contained = re.findall(r"^\| (\S+) \| \S+ \| .+ \| (?:compiled in|bundled).*\|$", table, re.M)
     assert libraries <= set(contained) and "| openssl | 3." in table.lower(), table
+    listed = json.loads((documents / "sbom.cdx.json").read_text())["components"]
+    assert set(contained) <= {one["name"] for one in listed if one["purl"].startswith("pkg:")}
+    assert b"report_crash" in gzip.decompress((prefix / "lib/cairn/cairnd.debug.gz").read_bytes())
     for name in contained:
         assert re.search("copyright|licen[sc]e", (documents / f"licenses/{name}.txt").read_text(errors="replace"), re.I), name
     for name in ("share/man/man1/cairn.1.gz", "share/man/man1/cairnd.1.gz", "share/bash-completion/completions/cairn",
