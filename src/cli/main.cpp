@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The `cairn` program: gives the command line the real machine.
 #include <cerrno>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -9,6 +10,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/write.hpp>
 #include <fcntl.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <cairn/base/log.hpp>
@@ -68,9 +70,29 @@ class StandardStream {
 // Asio begins an operation of a task that was cancelled before as if it had not been: hence the
 // looks at cancelled().
 
+/// Set in the signal handler itself, before the command learns of the signal.
+std::atomic<int> stop_signal = 0;
+std::array<void (*)(int), NSIG> asio_handlers;
+
+/// REQUIRES: StopSignals exist.
+void record_stop_signals() {
+  for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
+    struct sigaction action{};
+    ::sigaction(number, nullptr, &action);
+    if (action.sa_handler == SIG_IGN) continue;
+    asio_handlers.at(number) = action.sa_handler;
+    action.sa_handler = [](int received) {
+      stop_signal = received;
+      asio_handlers[received](received);
+    };
+    ::sigaction(number, &action, nullptr);
+  }
+}
+
 class StandardInput : public cli::Input {
  public:
-  explicit StandardInput(runtime::Context& context) : stream_(context, STDIN_FILENO) {}
+  StandardInput(runtime::Context& context, runtime::Latch& stop)
+      : stream_(context, STDIN_FILENO), stop_(stop) {}
 
   Task<Result<std::size_t>> read_some(MutableBytes into) override {
     if (stopped_ || co_await runtime::cancelled()) co_return cannot_be_read();
@@ -78,7 +100,11 @@ class StandardInput : public cli::Input {
     const std::size_t count = co_await stream_.descriptor().async_read_some(
         boost::asio::buffer(into.data(), into.size()),
         boost::asio::redirect_error(runtime::use_task, error));
-    if (error == boost::asio::error::eof) co_return std::size_t{0};
+    if (error == boost::asio::error::eof) {
+      if (stop_signal == 0) co_return std::size_t{0};
+      co_await stop_.wait();  // the same signal may have ended the writer of the pipe
+      co_return cannot_be_read();
+    }
     if (error) co_return fail(ErrorCode::unknown_server_error, std::strerror(error.value()));
     co_return count;
   }
@@ -102,6 +128,7 @@ class StandardInput : public cli::Input {
   }
 
   StandardStream stream_;
+  runtime::Latch& stop_;
   bool stopped_ = false;
 };
 
@@ -134,6 +161,7 @@ class StandardOutput : public cli::Output {
 // Once asked to end, a command has so long to do it by itself, and so long before it is ended.
 constexpr auto time_to_finish = std::chrono::milliseconds(600);
 constexpr auto time_to_end = std::chrono::milliseconds(950);
+constexpr std::string_view interruption = "cairn: interrupted; the command may be incomplete\n";
 // `timeout` sends two signals: they count as one.
 constexpr auto at_once = std::chrono::milliseconds(100);
 
@@ -149,6 +177,9 @@ Task<> watch_for_stop(runtime::Shard& watcher, std::unique_ptr<runtime::asio::St
     runtime::post(session.shard, [&insistence] { insistence.set(); });
   }
   co_await watcher.clock().sleep_for(time_to_end);
+  pollfd errors{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
+  if (::poll(&errors, 1, 0) == 1)
+    std::ignore = ::write(STDERR_FILENO, interruption.data(), interruption.size());
   std::_Exit(1);
 }
 
@@ -168,6 +199,9 @@ Task<> end_after_stop(cli::Session& session, runtime::Latch& insistence, Standar
 
 Task<> note_exit_code(const cli::Command& command, cli::Session& session, int& exit_code) {
   exit_code = co_await command(session);
+  if (exit_code != 0 || stop_signal == 0 || session.judges_signals) co_return;
+  fmt::print(stderr, "{}", interruption);
+  exit_code = 1;
 }
 
 Task<> run_command(const cli::Command& command, cli::Session& session, runtime::Latch& insistence,
@@ -206,9 +240,9 @@ class RealMachine : public cli::Machine {
     runtime::asio::Network network(thread.context());
     runtime::asio::Disk disk(thread.context(), pool);
     runtime::asio::Processes processes;
-    StandardInput input(thread.context());
-    StandardOutput output(thread.context());
     runtime::Latch stop;
+    StandardInput input(thread.context(), stop);
+    StandardOutput output(thread.context());
     runtime::Latch insistence;  // set when it is asked a second time
     cli::Session session{thread.shard(), network, disk, processes, input, output, stop};
     session.environment = environment;
@@ -217,6 +251,7 @@ class RealMachine : public cli::Machine {
     runtime::asio::ShardThread watcher(1, 0);
     // The handlers are installed here, because the command can begin before that thread runs.
     auto signals = std::make_unique<runtime::asio::StopSignals>(watcher.context());
+    record_stop_signals();
     watcher.shard().tasks().spawn(
         watch_for_stop(watcher.shard(), std::move(signals), session, insistence));
     watcher.start("signals");
@@ -240,6 +275,7 @@ class RealMachine : public cli::Machine {
     ::execvp(path.c_str(), words.data());
     return path + ": " + std::strerror(errno);
   }
+  int received_signal() override { return stop_signal; }
   bool errors_go_to_terminal() override { return ::isatty(STDERR_FILENO) != 0; }
   void log_to_stderr(logging::Level lowest) override { runtime::asio::log_to_stderr(lowest); }
 };

@@ -105,7 +105,9 @@ std::string why_not_text(const Option& option, const Setting& setting) {
     return "the value begins or ends with a no-break space; remove it";
   }
   const auto placeholder = find_placeholder(value);
-  if (placeholder.empty()) return {};
+  // The file's own path shows that a folder has this name.
+  const bool is_in_own_path = setting.origin == Origin::file && setting.where.contains(placeholder);
+  if (placeholder.empty() || is_in_own_path) return {};
   const bool is_nested_class = setting.key.contains(".class") &&
                                placeholder.data() != value.data() && !placeholder.contains('{');
   if (is_nested_class && placeholder.starts_with('$')) return {};

@@ -1,13 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <charconv>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include <cairn/base/text_encoding.hpp>
 #include <cairn/schema/record_filter.hpp>
 #include <cairn/schema/schema.hpp>
 
 namespace cairn::schema {
+namespace {
+
+bool has_json_escapes(std::string_view text) {
+  const std::size_t first = text.find_first_not_of(" \t\r\n\xef\xbb\xbf");
+  return first != text.npos && std::string_view("{[\"").contains(text[first]) &&
+         text.contains('\\');
+}
+
+/// Removes an escape of the form \uXXXX from the start of the text.
+std::optional<std::uint32_t> take_code_unit(std::string_view& text) {
+  constexpr std::size_t size = 6;
+  std::uint32_t unit = 0;
+  if (!text.starts_with("\\u") || text.size() < size) return std::nullopt;
+  const char* const end = text.data() + size;
+  if (std::from_chars(text.data() + 2, end, unit, 16).ptr != end) return std::nullopt;
+  text.remove_prefix(size);
+  return unit;
+}
+
+/// Libraries differ in the characters that they escape.
+std::string without_json_escapes(std::string_view text) {
+  constexpr std::string_view letters = "\"\\/bfnrt", meanings = "\"\\/\b\f\n\r\t";
+  std::string plain;
+  while (!text.empty()) {
+    if (auto point = take_code_unit(text)) {
+      if (*point >> 10 == 0x36)  // the first half of a surrogate pair
+        point = 0x10000 + ((*point & 0x3ff) << 10) + (take_code_unit(text).value_or(0) & 0x3ff);
+      append_utf8(plain, *point);
+      continue;
+    }
+    const std::size_t letter =
+        text.size() > 1 && text[0] == '\\' ? letters.find(text[1]) : text.npos;
+    plain += letter == text.npos ? text[0] : meanings[letter];
+    text.remove_prefix(letter == text.npos ? 1 : 2);
+  }
+  return plain;
+}
+
+}  // namespace
 
 Result<RecordFilter> RecordFilter::make(std::string text, Syntax syntax, Part part,
                                         std::string field) {
@@ -39,8 +80,12 @@ Result<RecordFilter> RecordFilter::make(std::string text, Syntax syntax, Part pa
 }
 
 bool RecordFilter::is_in(std::string_view text) const {
-  return expression_->Match({text.data(), text.size()}, 0, std::min(text.size(), longest_searched_),
-                            re2::RE2::UNANCHORED, nullptr, 0);
+  const auto has_match = [this](std::string_view in) {
+    return expression_->Match({in.data(), in.size()}, 0, std::min(in.size(), longest_searched_),
+                              re2::RE2::UNANCHORED, nullptr, 0);
+  };
+  if (has_match(text)) return true;
+  return has_json_escapes(text) && has_match(without_json_escapes(text));
 }
 
 bool RecordFilter::reads_whole(const SearchedRecord& shown) const {

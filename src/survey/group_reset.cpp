@@ -101,6 +101,12 @@ Task<Result<client::CommittedOffsets>> reset_targets(Admin& admin, client::Parti
   co_return out;
 }
 
+Offset highest_offset(const client::CommittedOffsets& offsets) {
+  Offset highest(0);
+  for (const auto& [partition, one] : offsets) highest = std::max(highest, one.offset);
+  return highest;
+}
+
 Task<Result<>> apply_reset(Admin& admin, std::string group, client::CommittedOffsets targets) {
   CO_TRY(const auto errors,
          co_await admin.alter_group_offsets(std::move(group), std::move(targets)));

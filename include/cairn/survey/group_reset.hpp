@@ -24,6 +24,9 @@ runtime::Task<Result<client::CommittedOffsets>> reset_targets(client::Admin& adm
                                                               client::CommittedOffsets committed,
                                                               ResetGoal goal);
 
+/// 0 if there is none.
+Offset highest_offset(const client::CommittedOffsets& offsets);
+
 /// NON_EMPTY_GROUP if the group has members.
 runtime::Task<Result<>> apply_reset(client::Admin& admin, std::string group,
                                     client::CommittedOffsets targets);

@@ -33,17 +33,17 @@ class Cluster:
 
     `config` has broker settings, such as {"auto.create.topics.enable": False}. The files are in a new folder below `parent`.
     close(), or the end of a `with` block, kills the nodes and deletes the folder. The nodes also end with this process.
-    Node IDs count from 1."""
+    Node IDs count from 1. With `port`, node 1 has that port, and the cluster uses 3 * `brokers` ports from there."""
 
     def __init__(self, brokers: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None,
-                 *, parent: str | os.PathLike[str] | None = None) -> None:
+                 *, parent: str | os.PathLike[str] | None = None, port: int = 0) -> None:
         if not all(isinstance(one or {}, Mapping) for one in (topics, config)):
             raise TypeError('topics and config must be mappings, such as {"orders": 6} and {"num.partitions": 3}')
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="cairn-", dir=parent)).absolute()
         self._owner = os.getpid()
         self._nodes: dict[int, dict[str, Any]] = {}
         try:
-            self._local("start", f"--brokers={brokers}", "--port=0", f"--owner={self._owner}", *settings_as("--override", config))
+            self._local("start", f"--brokers={brokers}", f"--port={port}", f"--owner={self._owner}", *settings_as("--override", config))
             for name, partitions in (topics or {}).items():
                 self.create_topic(name, partitions)
         except BaseException:
@@ -182,5 +182,6 @@ def close_all() -> None:
 class ClusterFactory(Protocol):
     """The type of the fixture `cairn_cluster`."""
 
-    def __call__(self, brokers: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None) -> Cluster:
+    def __call__(self, brokers: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None,
+                 *, port: int = 0) -> Cluster:
         ...

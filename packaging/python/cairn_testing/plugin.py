@@ -18,8 +18,9 @@ LOG_LINES = 20
 def cairn_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ClusterFactory]:
     """Starts clusters that end with the test: cairn_cluster(brokers=3, topics={"orders": 6}, config={...})."""
     with contextlib.ExitStack() as stack:
-        def start(brokers: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None) -> Cluster:
-            return stack.enter_context(Cluster(brokers, topics, config, parent=tmp_path_factory.getbasetemp()))
+        def start(brokers: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None,
+                  *, port: int = 0) -> Cluster:
+            return stack.enter_context(Cluster(brokers, topics, config, parent=tmp_path_factory.getbasetemp(), port=port))
         yield start
 
 

@@ -111,6 +111,7 @@ runtime::Task<int> run_backup(Session& session, Globals globals, BackupRunArgume
       .on_point = [&](const backup::Point& point) { printer.note_point(point); },
       .on_copied = [&](std::size_t bytes) { printer.note_copied(bytes); },
       .on_problem = [&](const std::string& problem) { printer.note_problem(problem); }};
+  session.judges_signals = !options.runs_once;
   const Result<> written =
       co_await backup_client::write_backup(**repository, source, std::move(options), session.stop);
   printer.end();

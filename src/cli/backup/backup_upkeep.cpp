@@ -74,6 +74,8 @@ runtime::Task<int> prune_backup(Session& session, Globals globals, BackupPruneAr
   if (!arguments.dry_run) {
     const Result<> is_own = co_await check_folder_owner(session, arguments.location);
     if (!is_own) co_return report_backup(session, "prune the backup", is_own.error());
+    fmt::print(stderr, "cairn: pruning the backup of the cluster {} at {}\n",
+               (*repository)->history_name(), printable((*repository)->url()));
   }
   Progress progress(globals.errors_go_to_terminal);
   backup_client::PruneOptions options{

@@ -147,6 +147,24 @@ int report_lost_output(const char* why) {
   return 1;
 }
 
+int report_closed_output(bool errors_go_to_terminal) {
+  return errors_go_to_terminal ? 1 : report_lost_output("its reader has ended");
+}
+
+int report_unfinished_read(const Session& session, const Globals& globals) {
+  if (!session.stop.is_set()) return report_closed_output(globals.errors_go_to_terminal);
+  return report_stopped("the end was reached, so the output is incomplete");
+}
+
+std::string as_decimal(std::string number) {
+  const std::size_t first = std::min(number.find_first_not_of(" \t+-"), number.size());
+  std::size_t end = first;
+  while (end + 1 < number.size() && number[end] == '0' &&
+         std::isdigit(static_cast<unsigned char>(number[end + 1])) != 0)
+    ++end;
+  return number.erase(first, end - first);
+}
+
 namespace {
 
 bool is_controller(const transport::Peer& peer) {
@@ -159,6 +177,22 @@ runtime::Task<int> run_with_properties(Session& session, const CLI::App& app, Gl
   const Result<> loaded = co_await load_client_properties(session, app, globals);
   if (!loaded) co_return refuse(loaded.error().message());
   co_return co_await command(session);
+}
+
+/// A profile or a variable may have chosen another cluster than the user believes.
+void name_cluster(const Globals& globals) {
+  const bool is_of_profile = !globals.profile.empty() && !globals.has_bootstrap_option;
+  fmt::print(stderr, "cairn: using the cluster at {}{}\n", printable(globals.bootstrap),
+             is_of_profile ? fmt::format(" (profile {})", globals.profile) : "");
+}
+
+bool is_deletion(const CLI::App& app) {
+  constexpr std::string_view names[] = {
+      "abort", "decommission",      "delete", "expire",    "remove",
+      "reset", "remove-controller", "trim",   "unregister"};
+  const auto chosen = app.get_subcommands();
+  return chosen.empty() ? std::ranges::count(names, app.get_name()) > 0
+                        : is_deletion(*chosen.front());
 }
 
 /// Fails fast if no bootstrap broker responds; the command itself would retry until its timeout.
@@ -177,6 +211,7 @@ runtime::Task<int> run_with_cluster(Session& session, Globals& globals, Command 
   if (!reached && session.stop.is_set()) co_return report_stopped("any broker responded");
   if (!reached) co_return report(globals, "connect to the cluster", reached.error());
   globals.was_reached = true;
+  if (globals.deletes) name_cluster(globals);
   co_return co_await command(session);
 }
 
@@ -197,9 +232,18 @@ void take_one_value_each(CLI::App& app) {
   }
 }
 
+bool takes_integers(const CLI::Option& option) {
+  const std::string type = option.get_type_name();
+  return std::ranges::any_of(std::array{"INT", "UINT", "NODE", "PID"},
+                             [&type](const char* name) { return type.starts_with(name); });
+}
+
 /// CLI11 applies the transformation that was added last first, so every check sees the original.
 void restore_original_values(CLI::App& app) {
-  for (CLI::Option* option : app.get_options()) option->transform(original_value);
+  for (CLI::Option* option : app.get_options()) {
+    if (takes_integers(*option)) option->transform(as_decimal);
+    option->transform(original_value);
+  }
   for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; })) {
     restore_original_values(*command);
   }
@@ -356,6 +400,7 @@ int run_line(int argc, const char* const* argv, Machine& machine) {
   program.globals.has_timeout = app.count("--timeout") > 0;
   program.globals.has_bootstrap_option = app.count("--bootstrap") > 0;
   program.globals.has_properties_option = app.count("--command-config") > 0;
+  program.globals.deletes = is_deletion(app);
   if (!program.refusal.empty()) return refuse(program.refusal);
   if (!program.chosen) return 0;
   if (!program.needs_cluster) return machine.run(program.chosen);
@@ -379,7 +424,9 @@ int run_line(int argc, const char* const* argv, Machine& machine) {
 int run(int argc, const char* const* argv, Machine& machine) {
   const int exit_code = run_line(argc, argv, machine);
   const int error = output_error();
-  if (error == 0 || error == EPIPE) return exit_code;  // a closed pipe is not a failure
+  if (error == 0) return exit_code;
+  if (error == EPIPE)
+    return std::max(exit_code, report_closed_output(machine.errors_go_to_terminal()));
   return std::max(exit_code, report_lost_output(std::strerror(error)));
 }
 

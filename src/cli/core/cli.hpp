@@ -60,6 +60,8 @@ struct Session {
   /// The variables that this process was given.
   std::vector<std::pair<std::string, std::string>> environment = {};
   runtime::HttpClient* http = nullptr;  // null where a command cannot use HTTP
+  /// Set by a command that knows whether a signal has cut its job short. Others then always fail.
+  bool judges_signals = false;
 };
 
 using Command = std::function<runtime::Task<int>(Session&)>;
@@ -75,6 +77,8 @@ class Machine {
                              const std::vector<std::string>& /*arguments*/) {
     return "running other programs is not supported in this environment";
   }
+  /// The signal that asked the command to end; 0 if none did.
+  virtual int received_signal() { return 0; }
   virtual bool errors_go_to_terminal() = 0;
   /// Log lines of this level and above go to standard error from now on.
   virtual void log_to_stderr(logging::Level lowest) = 0;

@@ -73,12 +73,17 @@ Task<Result<>> choose_local_cluster(Session& session, Globals& globals,
   LocalNodes nodes(session, *cluster);
   const std::vector<LocalNode> seen = co_await nodes.look_at_all();
   std::vector<std::string> addresses;
+  const bool has_running = std::ranges::any_of(seen, &LocalNode::is_running);
   for (const LocalNode& node : seen) {
-    if (node.process)
+    if (node.is_running() || (node.process && !has_running))
       addresses.push_back(fmt::format("127.0.0.1:{}", cluster->broker_port(node.id)));
   }
   if (addresses.empty()) co_return Result<>();
-  if (std::ranges::count(addresses, globals.bootstrap) == 0) {
+  const auto has_usual_port = [&](const LocalNode& node) {
+    return node.process &&
+           fmt::format("127.0.0.1:{}", cluster->broker_port(node.id)) == globals.bootstrap;
+  };
+  if (std::ranges::none_of(seen, has_usual_port)) {
     const runtime::Endpoint usual{"127.0.0.1", LocalCluster::usual_port};
     const auto other = co_await session.network.connect(usual);
     if (other) co_return Result<>();

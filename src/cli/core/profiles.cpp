@@ -18,6 +18,8 @@ namespace {
 using runtime::Task;
 
 constexpr std::string_view profile_suffix = ".properties";
+constexpr std::string_view unknown_profile_remedy =
+    "; the current profile is unknown, so correct that, or choose a cluster with --bootstrap";
 
 /// As Java's Properties.load() reads it. `special` are the characters that need a backslash.
 std::string escaped_property(std::string_view text, std::string_view special) {
@@ -124,11 +126,22 @@ Task<Result<>> Profiles::remove(std::string name) {
   co_return naming_file(removed, "delete", path);
 }
 
-/// Another user's home folder may not be readable, as after `su`, and has no current profile.
+/// Another user's home folder may be closed, as after `su`, and then has no profiles. Once their
+/// folder is visible, a choice that cannot be read must not send a command to another cluster.
 Task<Result<std::string>> Profiles::current() {
-  if (folder_.empty() || !session_.processes.owns(current_file())) co_return "";
-  CO_TRY(const std::string content, co_await read_text_file(session_, current_file()));
-  co_return std::string(text::trim(content));
+  if (folder_.empty()) co_return "";
+  const auto entries = co_await session_.disk.list(folder_);
+  if (!entries && runtime::is_not_found(entries.error())) co_return "";
+  if (!entries) {
+    const auto parent = co_await session_.disk.stat(runtime::parent_directory(folder_));
+    if (!parent || !parent->exists || !parent->is_directory) co_return "";
+    co_return invalid(fmt::format("cannot read {}: {}{}", folder_, entries.error().message(),
+                                  unknown_profile_remedy));
+  }
+  if (std::ranges::count(*entries, "current", &runtime::DirectoryEntry::name) == 0) co_return "";
+  const Result<std::string> content = co_await read_text_file(session_, current_file());
+  if (!content) co_return invalid(content.error().message() + std::string(unknown_profile_remedy));
+  co_return std::string(text::trim(*content));
 }
 
 Task<Result<>> Profiles::set_current(std::string name) {

@@ -28,6 +28,7 @@ struct Globals {
   bool verbose = false;
   double timeout_seconds = 15;
   bool has_timeout = false;  // the user has set it
+  bool deletes = false;      // the command cannot be undone
   bool errors_go_to_terminal = false;
   bool was_reached = false;       // a broker answered at `bootstrap` before the command began
   bool asks_controllers = false;  // the command works at a controller's address, too
@@ -142,5 +143,12 @@ int refuse(const std::string& why);
 int report_stopped(const char* before);
 /// Output that could not be written: returns 1.
 int report_lost_output(const char* why);
+/// The reader of the output has ended first: returns 1. A terminal gets no message, as for `|
+/// head`.
+int report_closed_output(bool errors_go_to_terminal);
+/// A signal or a closed output has ended a read before its end: returns 1.
+int report_unfinished_read(const Session& session, const Globals& globals);
+/// Without the leading zeros with which CLI11 would read a number as octal.
+std::string as_decimal(std::string number);
 
 }  // namespace cairn::cli

@@ -83,17 +83,12 @@ Result<> check_clamped(const ResetGoal& goal, const client::CommittedOffsets& ta
                  used);
   }
   if (goal.to.kind != StartPoint::Kind::offset) return {};
+  TRY(check_is_no_time(goal.to, survey::highest_offset(targets)));
   const auto clamped = std::ranges::find_if(
       targets, [&goal](const auto& one) { return one.second.offset != Offset(goal.to.number); });
   if (clamped == targets.end()) return {};
   const auto& [partition, target] = *clamped;
   const bool is_beyond = target.offset < Offset(goal.to.number);
-  constexpr std::int64_t ms_in_2001 = 1'000'000'000'000, ms_in_2286 = 10 * ms_in_2001;
-  if (is_beyond && goal.to.number >= ms_in_2001 && goal.to.number < ms_in_2286) {
-    return fail(ErrorCode::offset_out_of_range, "the offset lies beyond the end",
-                fmt::format("{} ends at offset {}; a time needs an @: --to @{}", partition,
-                            target.offset, goal.to.number));
-  }
   fmt::print(stderr, "cairn: warning: {} has no offset {}, so its {} is used: {}\n", partition,
              goal.to.number, is_beyond ? "end" : "start", target.offset);
   return {};

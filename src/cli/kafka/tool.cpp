@@ -119,9 +119,12 @@ int run_tool(const Tool& tool, const std::vector<std::string>& arguments, Machin
   const std::string complaint = complaint_about(tool, *given);
   if (!complaint.empty()) return complain(fmt::format("{}\n{}", complaint, hint));
   machine.log_to_stderr(logging::Level::warn);
-  return machine.run([&](Session& session) {
+  const int code = machine.run([&](Session& session) {
+    session.judges_signals = true;
     return tool.run ? tool.run(session, *given) : run_with_admin(tool, session, *given);
   });
+  constexpr int by_signal = 128;  // as Java exits
+  return machine.received_signal() == 0 ? code : by_signal + machine.received_signal();
 }
 
 }  // namespace cairn::cli::kafka

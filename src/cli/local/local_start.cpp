@@ -8,6 +8,7 @@
 
 #include <cairn/base/display.hpp>
 #include <cairn/base/required.hpp>
+#include <cairn/base/text.hpp>
 #include <cairn/base/text_encoding.hpp>
 #include <cairn/client/admin.hpp>
 #include <cairn/config/describe.hpp>
@@ -128,6 +129,27 @@ Task<std::expected<LocalCluster, int>> cluster_to_start(Session& session, LocalA
                            directory, cluster.port, port)));
   }
   co_return cluster;
+}
+
+/// Why the nodes could not be reached or found with this override; empty if they can.
+std::string why_unusable(const LocalCluster& cluster, std::string_view setting) {
+  const std::string_view key = text::trim(setting.substr(0, setting.find('=')));
+  const std::string_view value =
+      setting.substr(std::min(setting.find('='), setting.size() - 1) + 1);
+  const auto has_port = [&](int id) {
+    return value.contains(fmt::format(":{}", cluster.broker_port(id)));
+  };
+  if (key == "listeners" && !std::ranges::all_of(cluster.ids(), has_port)) {
+    return "--override listeners: each node must listen on the port that `cairn local` gave it; "
+           "choose the ports with --port, or with port= in the fixture";
+  }
+  const auto is_relative = [](std::string_view path) {
+    return !text::trim(path).empty() && !text::trim(path).starts_with('/') && !path.contains('$');
+  };
+  if ((key == "log.dirs" || key == "log.dir" || key == "metadata.log.dir") &&
+      std::ranges::any_of(text::split(value, ','), is_relative))
+    return fmt::format("--override {}: the nodes run in /, so give an absolute path", key);
+  return "";
 }
 
 /// A dynamic value takes precedence, and a cluster's first start makes min.insync.replicas one.
@@ -400,6 +422,9 @@ Task<int> start_local(Session& session, Globals globals, LocalArguments argument
   if (!cluster) co_return cluster.error();
   auto ids = chosen_nodes(*cluster, arguments);
   if (!ids) co_return ids.error();
+  for (const std::string& one : arguments.overrides) {
+    if (const std::string why = why_unusable(*cluster, one); !why.empty()) co_return refuse(why);
+  }
   const auto made = co_await session.disk.create_directory(cluster->directory);
   if (!made) {
     fmt::print(stderr, "cairn: cannot create {}: {}\n", cluster->directory, made.error().why);

@@ -148,6 +148,7 @@ Task<int> watch_local(Session& session, Globals /*globals*/, LocalArguments argu
   const auto cluster =
       co_await existing_local_cluster(session, local_directory(session, arguments));
   if (!cluster) co_return cluster.error();
+  session.judges_signals = true;
   LocalWatcher watcher(session, *cluster);
   co_await watcher.run(arguments.owner.value_or(0));
   co_return 0;

@@ -37,6 +37,23 @@ bool may_show(std::string_view key) {
   return std::ranges::any_of(endings, [key](std::string_view end) { return key.ends_with(end); });
 }
 
+/// A password must not go to another cluster unnoticed.
+void warn_of_kept_properties(const kafka::Properties& old, const kafka::Properties& given,
+                             const std::vector<std::string>& removed) {
+  const std::string before = property_of(old, "bootstrap.servers", "");
+  if (property_of(given, "bootstrap.servers", before.c_str()) == before) return;
+  std::vector<std::string> kept;
+  for (const auto& [key, value] : old) {
+    if (!given.contains(key) && std::ranges::count(removed, key) == 0)
+      kept.push_back(printable(key));
+  }
+  if (kept.empty()) return;
+  fmt::print(stderr,
+             "cairn: warning: the profile keeps these properties for its new address: {}; remove "
+             "them with --unset\n",
+             fmt::join(kept, ", "));
+}
+
 /// The options of the command line, over the profile as it is. Variables are not copied.
 Task<Result<kafka::Properties>> changed_profile(Session& session, const Globals& globals,
                                                 const ProfileArguments& arguments) {
@@ -53,8 +70,9 @@ Task<Result<kafka::Properties>> changed_profile(Session& session, const Globals&
   Profiles profiles(session);
   CO_TRY(const auto names, co_await profiles.names());
   if (std::ranges::count(names, arguments.name) > 0) {
-    CO_TRY(properties, co_await kafka::load_properties(session, profiles.file(arguments.name),
-                                                       std::move(properties)));
+    CO_TRY(auto old, co_await kafka::load_properties(session, profiles.file(arguments.name), {}));
+    warn_of_kept_properties(old, properties, arguments.removed);
+    properties.merge(old);
   }
   for (const std::string& key : arguments.removed) {
     if (properties.erase(key) == 0)
@@ -62,7 +80,10 @@ Task<Result<kafka::Properties>> changed_profile(Session& session, const Globals&
   }
   if (!properties.contains("bootstrap.servers"))
     co_return invalid("a profile needs the cluster's address: add --bootstrap HOST:PORT");
-  const auto addresses = client::parse_bootstrap(properties["bootstrap.servers"]);
+  const std::string& servers = properties["bootstrap.servers"];
+  if (servers.starts_with('"') || servers.starts_with('\''))
+    co_return invalid("bootstrap.servers: quotes would be part of a value; remove them");
+  const auto addresses = client::parse_bootstrap(servers);
   if (!addresses) co_return invalid(fmt::format("bootstrap.servers: {}", addresses.error().why));
   co_return properties;
 }

@@ -15,6 +15,7 @@
 #include "core/output.hpp"
 #include "core/program.hpp"
 #include "end_of_reading.hpp"
+#include "stall_watch.hpp"
 
 namespace cairn::cli {
 
@@ -59,6 +60,7 @@ class Consuming {
                   completeness_.observing(plan_.options)),
         chosen_(consumer_, arguments_, plan_),
         end_(consumer_, plan_.until),
+        stall_(consumer_, arguments_.group),
         joins_by_(session.shard.clock().now() + joins_within),
         quiet_since_(session.shard.clock().now()),
         tasks_(session.shard.context()) {}
@@ -83,6 +85,11 @@ class Consuming {
   bool asked_to_end() const { return session_.stop.is_set() || unread_; }
   bool is_idle() const {
     return plan_.idle_limit && session_.shard.clock().now() - quiet_since_ >= *plan_.idle_limit;
+  }
+  bool must_reach_end() const { return plan_.checks_completeness && arguments_.has_end(); }
+  bool has_reached_end() const {
+    return !has_lost_text_ &&
+           (has_been_idle_ || !wants_more() || (arguments_.exit_at_end && end_.reached()));
   }
   Task<> wake_on_stop();
   Task<> wake_when_unread();
@@ -116,6 +123,8 @@ class Consuming {
   client::Consumer consumer_;
   ChosenPartitions chosen_;  // without a group
   EndOfReading end_;
+  StallWatch stall_;
+  bool has_lost_text_ = false, has_been_idle_ = false;
   std::string text_;            // to be written
   const char* lost_ = nullptr;  // why it could not be
   bool unread_ = false;         // nobody reads the output any more
@@ -142,15 +151,15 @@ Task<int> Consuming::run() {
                   "the offsets of the printed records could not be committed, so they will be "
                   "consumed again");
   }
+  const bool is_cut_short = result && must_reach_end() && !has_reached_end();
   if (result) co_await conclude_at_end();
   const auto closed = co_await consumer_.close();
   tasks_.cancel();
   co_await tasks_.join();
   if (lost_) co_return report_lost_output(lost_);
-  if (!result && session_.stop.is_set()) {
-    co_return report_stopped(owes_commit_ ? "its offsets were committed"
-                                          : "the pending request completed");
-  }
+  if (is_cut_short) co_return report_unfinished_read(session_, globals_);
+  if (!result && session_.stop.is_set())
+    co_return report_stopped(owes_commit_ ? "its offsets were committed" : "it was complete");
   if (!result && !chosen_.why().empty()) {
     co_return report(doing_, result.error().code, chosen_.why());
   }
@@ -242,11 +251,16 @@ Task<Result<>> Consuming::loop() {
     }
     if (!polled.empty()) quiet_since_ = session_.shard.clock().now();
     if (polled.empty() && !owes_commit_ && is_idle()) {
-      CO_TRY(const bool is_done, co_await confirm_idle());
-      if (is_done) break;
+      CO_TRY(has_been_idle_, co_await confirm_idle());
+      if (has_been_idle_) break;
+    }
+    if (polled.empty() && must_reach_end() && !has_reached_end()) {
+      CO_TRY(co_await stall_.check(arguments_.exit_at_end));
     }
     if (polled.empty() && !owes_commit_) continue;
+    const bool has_records = !polled.empty();
     CO_TRY(co_await print(std::move(polled)));
+    if (has_records) stall_.note_progress();
   }
   co_return Result<>{};
 }
@@ -350,7 +364,7 @@ void Consuming::go_to(const Places& places) {
   for (const auto& partition : consumer_.paused()) consumer_.resume(partition);
 }
 
-/// Notes in unread_ that nobody reads on, which ends the command and is no failure.
+/// Notes in unread_ that nobody reads on, which ends the command.
 Task<Result<>> Consuming::write_out(Printing& printing) {
   if (text_.empty()) co_return Result<>{};
   auto& clock = session_.shard.clock();
@@ -369,6 +383,7 @@ Task<Result<>> Consuming::write_out(Printing& printing) {
   writing.cancel();
   co_await writing.join();
   text_.clear();
+  has_lost_text_ |= !whole || !written.value_or(false);
   if (!whole) break_off(printing);
   if (!whole) co_return stayed;
   if (!written) lost_ = written.error().why;

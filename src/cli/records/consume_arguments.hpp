@@ -63,6 +63,7 @@ struct ConsumeArguments {
   std::string share;
   std::string acknowledge = "accept";
 
+  bool has_end() const { return exit_at_end || count || idle_seconds; }
   void declare(CLI::App& command);
   /// Else why they make no sense.
   std::expected<ConsumePlan, std::string> plan(WallTime now = {}) const;

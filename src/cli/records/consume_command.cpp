@@ -51,7 +51,7 @@ Task<int> start_consuming(Session& session, Globals globals, ConsumeArguments ar
   auto planned = arguments.plan(session.shard.clock().wall());
   if (!planned) co_return refuse(planned.error());
   ConsumePlan plan = *std::move(planned);
-  plan.checks_completeness = true;
+  plan.checks_completeness = session.judges_signals = true;
   if (plan.until) arguments.exit_at_end = true;
   if (globals.json) {
     plan.print = [](std::string& to, const client::PolledRecords& among,
@@ -77,6 +77,19 @@ Task<int> start_consuming(Session& session, Globals globals, ConsumeArguments ar
                          globals.client_options());
 }
 
+/// Each of these has a meaning, but seldom the intended one.
+void warn_of_surprises(const CLI::App& command, const Globals& globals,
+                       const ConsumeArguments& arguments) {
+  const auto warn = [](std::string_view text) { fmt::print(stderr, "cairn: warning: {}\n", text); };
+  if (globals.json && command.count("--format") > 0) warn("--format has no effect with --json");
+  if (command.count("--group") > 0 && arguments.group.empty())
+    warn("--group is empty, so no group is used and nothing is committed");
+  if (resembles_time_of_day(arguments.start) && parse_position_range(arguments.start, {})) {
+    warn(fmt::format("{0} is a range of offsets; a time needs a date, as in '@2026-01-31 {0}'",
+                     arguments.start));
+  }
+}
+
 }  // namespace
 
 void add_consume(CLI::App& app, Program& program) {
@@ -87,7 +100,8 @@ void add_consume(CLI::App& app, Program& program) {
                               "cairn consume orders --exit -f '%t/%p@%o %k: %s\\n'");
   arguments->declare(*command);
   add_json(*command, program);
-  command->callback([&program, arguments] {
+  command->callback([&program, arguments, command] {
+    warn_of_surprises(*command, program.globals, *arguments);
     const auto plan = arguments->plan();
     if (!plan) {
       program.refusal = plan.error();

@@ -8,6 +8,7 @@
 #include "consume.hpp"
 #include "core/output.hpp"
 #include "core/shared_logic.hpp"
+#include "stall_watch.hpp"
 
 namespace cairn::cli {
 namespace {
@@ -25,9 +26,17 @@ Task<Result<>> start_new_topics(client::Admin& admin, client::ShareAdmin& shares
   CO_TRY(auto partitions, co_await partitions_named(admin, std::move(topics)));
   const ResetGoal goal{.to = start};
   CO_TRY(const auto targets, co_await reset_targets(admin, std::move(partitions), {}, goal));
+  CO_TRY(check_is_no_time(start, survey::highest_offset(targets)));
   const auto altered = co_await survey::apply_reset(shares, arguments.share, targets);
   // Another member has joined first, and has chosen the start.
   co_return code_of(altered) == ErrorCode::non_empty_group ? Result<>{} : altered;
+}
+
+Task<Result<>> check_leaders(client::Admin& admin, std::vector<std::string> topics) {
+  CO_TRY(auto partitions, co_await partitions_named(admin, std::move(topics)));
+  const ResetGoal start;
+  CO_TRY(co_await reset_targets(admin, std::move(partitions), {}, start));
+  co_return Result<>{};
 }
 
 class ShareConsuming {
@@ -50,6 +59,9 @@ class ShareConsuming {
     tasks_.cancel();
     co_await tasks_.join();
     if (lost_output_ != nullptr) co_return report_lost_output(lost_output_);
+    const bool has_reached_end = has_been_idle_ || written_ == arguments_.count;
+    if (result && arguments_.has_end() && !has_reached_end)
+      co_return report_unfinished_read(session_, globals);
     if (!result)
       co_return report(globals, "consume in share group " + arguments_.share, result.error());
     co_return closed ? 0 : report(globals, "acknowledge the printed records", closed.error());
@@ -100,20 +112,35 @@ class ShareConsuming {
 
   Task<Result<>> loop() {
     runtime::Clock& clock = session_.shard.clock();
-    Instant quiet_since = clock.now();
+    Instant quiet_since = clock.now(), responded = quiet_since;
     bool has_fetched = false;
-    while (wants_more()) {
+    while (wants_more() && !has_been_idle_) {
       CO_TRY(const auto polled, co_await consumer_.poll(std::chrono::milliseconds(200)));
       // The idle time begins once the member has joined.
       if (!polled.empty() || !has_fetched) quiet_since = clock.now();
       has_fetched = has_fetched || consumer_.is_fetching();
       if (!polled.empty()) {
         CO_TRY(co_await print(polled));
-      } else if (plan_.idle_limit && clock.now() - quiet_since >= *plan_.idle_limit) {
-        break;
+        responded = clock.now();
+        continue;
       }
+      const bool is_idle = plan_.idle_limit && clock.now() - quiet_since >= *plan_.idle_limit;
+      const bool is_overdue = clock.now() - responded >= client_options_.api_timeout;
+      if (!is_idle && !(is_overdue && arguments_.has_end())) continue;
+      CO_TRY(co_await check_brokers());
+      responded = clock.now();
+      has_been_idle_ = is_idle;
     }
     co_return Result<>{};
+  }
+
+  /// No record arrives from an unavailable broker either.
+  Task<Result<>> check_brokers() {
+    CO_TRY(co_await check_coordinator(consumer_.cluster(), arguments_.share));
+    client::Admin admin(session_.shard, session_.network, client_options_);
+    const Result<> checked = co_await check_leaders(admin, arguments_.topics);
+    co_await admin.stop();
+    co_return checked;
   }
 
   /// Records are acknowledged after they are written. The others are released by close().
@@ -135,6 +162,7 @@ class ShareConsuming {
     if (!written) lost_output_ = written.error().why;
     is_unread_ = !written.value_or(false);
     if (is_unread_) co_return Result<>{};
+    written_ = printed_;
     for (const auto& [partition, offset] : printed) {
       CO_TRY(consumer_.acknowledge(*partition, offset, plan_.acknowledge));
     }
@@ -172,8 +200,8 @@ class ShareConsuming {
   const ConsumePlan& plan_;
   const client::ClientOptions& client_options_;
   client::ShareConsumer consumer_;
-  std::uint64_t printed_ = 0;
-  bool is_unread_ = false;
+  std::uint64_t printed_ = 0, written_ = 0;
+  bool is_unread_ = false, has_been_idle_ = false;
   const char* lost_output_ = nullptr;
   runtime::TaskGroup tasks_;
 };

@@ -3,11 +3,15 @@
 
 #include <algorithm>
 
+#include "positions.hpp"
+
 namespace cairn::cli {
 
 runtime::Task<Result<>> EndOfReading::note(client::Partitions partitions) {
   CO_TRY(const auto ends, co_await consumer_.end_offsets(std::move(partitions)));
   std::map<TopicPartition, std::int64_t> times;
+  for (const auto& [partition, end] : ends) highest_end_ = std::max(highest_end_, end.offset);
+  CO_TRY(check_is_no_time(until_, highest_end_));
   for (const auto& [partition, end] : ends) {
     Offset& own = ends_[partition] = end.offset;
     if (until_.kind == Kind::beginning) own = Offset(0);

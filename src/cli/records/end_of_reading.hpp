@@ -33,6 +33,7 @@ class EndOfReading {
   client::Consumer& consumer_;
   survey::StartPoint until_;
   std::map<TopicPartition, Offset> ends_;
+  Offset highest_end_{0};
   int idle_polls_ = 0;  // quiet ones in a row as a member that the group gives no partition
 };
 

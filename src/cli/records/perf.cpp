@@ -13,6 +13,7 @@
 #include "core/output.hpp"
 #include "end_of_reading.hpp"
 #include "kafka/clients.hpp"
+#include "stall_watch.hpp"
 #include "transaction/transactions.hpp"
 
 namespace cairn::cli {
@@ -108,8 +109,10 @@ Task<Result<Measured>> ProduceLoad::run() {
   const Instant began = clock.now();
   Result<> sent = ready ? co_await send_all() : ready;
   static_cast<void>(co_await producer_.flush());  // each record's fate is in under_way_
-  const auto committed = co_await transactions_.end(sent);
-  if (sent) sent = committed;
+  Result<> load = sent;
+  if (session_.stop.is_set()) load = fail(ErrorCode::request_timed_out, "interrupted");
+  const auto committed = co_await transactions_.end(load);
+  if (load) sent = committed;
   reap();
   measured_.took = clock.now() - began;
   static_cast<void>(co_await producer_.close(clock.now() + std::chrono::seconds(5)));
@@ -166,15 +169,28 @@ void ProduceLoad::reap() {
   }
 }
 
+/// The figures of an interrupted run are printed too.
+int conclude_load(const Session& session, const Globals& globals, const Measured& measured) {
+  print(globals, measured);
+  if (session.stop.is_set()) return report_stopped("the measurement was complete");
+  return measured.failed == 0 ? 0 : 1;
+}
+
+Result<client::ProducerOptions> load_options(const Globals& globals,
+                                             const PerfArguments& arguments) {
+  TRY(client::ProducerOptions options, arguments.producer.options());
+  if (globals.has_timeout)
+    options.max_block = options.delivery_timeout = globals.client_options().api_timeout;
+  return kafka::producer_options(globals.properties, options);
+}
+
 Task<int> produce(Session& session, Globals globals, PerfArguments arguments) {
-  auto options = arguments.producer.options();
-  if (options) options = kafka::producer_options(globals.properties, *options);
+  const auto options = load_options(globals, arguments);
   if (!options) co_return refuse(options.error().message());
   const auto client_options = globals.client_options();
   auto measured = co_await measure_producing(session, globals, arguments, client_options, *options);
   if (!measured) co_return report(globals, "produce to " + arguments.topic, measured.error());
-  print(globals, *measured);
-  co_return measured->failed == 0 ? 0 : 1;
+  co_return conclude_load(session, globals, *measured);
 }
 
 Task<Result<>> assign_all(client::Consumer& consumer, std::string topic,
@@ -218,11 +234,15 @@ Task<Result<Measured>> read_all(Session& session, client::Consumer& consumer,
   }
   Measured measured;
   Instant last{};
+  StallWatch stall(consumer, arguments.group);
   while (measured.records < arguments.records && !end.reached() && !session.stop.is_set()) {
     CO_TRY(const auto polled, co_await consumer.poll(std::chrono::milliseconds(200)));
     if (!polled.empty()) last = clock.now();
     if (!arguments.group.empty()) {
       CO_TRY(co_await end.look(polled.empty()));
+    }
+    if (polled.empty() && !end.reached()) {
+      CO_TRY(co_await stall.check(/*is_behind=*/true));
     }
     for (const auto& part : polled) {
       measured.records += part.records.size();
@@ -269,8 +289,7 @@ Task<int> consume(Session& session, Globals globals, PerfArguments arguments) {
   if (!tuned) co_return refuse(tuned.error().message());
   auto measured = co_await measure_consuming(session, arguments, globals.client_options(), *tuned);
   if (!measured) co_return report(globals, "consume " + arguments.topic, measured.error());
-  print(globals, *measured);
-  co_return 0;
+  co_return conclude_load(session, globals, *measured);
 }
 
 /// Open loop, end to end: records are due at fixed times, each carries its number, and its latency
@@ -381,8 +400,7 @@ Task<Result<>> LatencyRun::receive() {
 }
 
 Task<int> latency(Session& session, Globals globals, PerfArguments arguments) {
-  auto options = arguments.producer.options();
-  if (options) options = kafka::producer_options(globals.properties, *options);
+  const auto options = load_options(globals, arguments);
   if (!options) co_return refuse(options.error().message());
   client::ConsumerOptions consumer_options;
   consumer_options.max_poll_records = 10000;
@@ -392,8 +410,7 @@ Task<int> latency(Session& session, Globals globals, PerfArguments arguments) {
   auto measured = co_await run.run();
   if (!measured)
     co_return report(globals, "measure latency on " + arguments.topic, measured.error());
-  print(globals, *measured);
-  co_return measured->failed == 0 ? 0 : 1;
+  co_return conclude_load(session, globals, *measured);
 }
 
 CLI::App* declare(CLI::App* command, Program& program, std::shared_ptr<PerfArguments> arguments,

@@ -82,6 +82,16 @@ Result<StartPoint> parse_end_of_range(std::string_view text, const StartPoint& f
   return parse_start_point((needs_mark ? "@" : "") + std::string(text), now);
 }
 
+/// From 2004 to 2103, in seconds or finer. Numbers that stand for "the end" are not among them.
+bool resembles_time(std::int64_t number) {
+  static const re2::RE2 date(R"((19|20)\d\d(0[1-9]|1[0-2])[0-3]\d(\d\d){0,3})");
+  if (number == INT32_MAX) return false;
+  if (re2::RE2::FullMatch(fmt::to_string(number), date)) return true;
+  if (number >= 1'000'000'000'000 && number < 10'000'000'000'000) return true;
+  while (number >= 1'000'000'000'000) number /= 1000;
+  return number >= 1'100'000'000 && number < 4'200'000'000;
+}
+
 }  // namespace
 
 std::optional<std::int64_t> parse_span(std::string_view text) { return read_span(text); }
@@ -127,7 +137,31 @@ std::string check_position(const std::string& text) {
   return position ? "" : position.error().why;
 }
 
+Result<> check_is_no_time(const StartPoint& position, Offset highest_end) {
+  const std::int64_t number = position.number;
+  if (position.kind != StartPoint::Kind::offset || Offset(number) <= highest_end ||
+      !resembles_time(number))
+    return {};
+  const bool is_in_ms = number >= 1'000'000'000'000 && number < 10'000'000'000'000;
+  return fail(ErrorCode::offset_out_of_range, "the offset lies beyond the end",
+              fmt::format("{} looks like a time, and the highest offset is {}; a time needs an @{}",
+                          number, highest_end,
+                          is_in_ms ? fmt::format(": @{}", number)
+                                   : ", and is in ms or a date: @1769860800000 or @2026-01-31"));
+}
+
+bool resembles_time_of_day(std::string_view text) {
+  static const re2::RE2 form(R"(([01]?\d|2[0-3]):[0-5]\d)");
+  return re2::RE2::FullMatch(std::string(text), form);
+}
+
 Result<PositionRange> parse_position_range(std::string_view text, WallTime now) {
+  const auto is_padded = [](std::string_view part) { return part.size() == 2 && part[0] == '0'; };
+  if (resembles_time_of_day(text) && std::ranges::any_of(text::split(text, ':'), is_padded)) {
+    return fail(ErrorCode::invalid_config,
+                "a time of day needs a date, as in '@2026-01-31 09:30'; write a range of offsets "
+                "without leading zeros");
+  }
   const auto alone = parse_start_point(text, now);
   if (alone) return PositionRange{*alone};
   // A time has colons of its own, so the longest start is tried first.

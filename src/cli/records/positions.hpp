@@ -6,6 +6,7 @@
 #include <optional>
 #include <string_view>
 
+#include <cairn/base/ids.hpp>
 #include <cairn/base/result.hpp>
 #include <cairn/base/time.hpp>
 #include <cairn/survey/start_point.hpp>
@@ -16,8 +17,9 @@ using survey::StartPoint;
 
 /// For the help of an option that takes a position.
 inline constexpr std::string_view position_forms =
-    "beginning, end, an offset, -N (N records before the end), or a time such as -1h or "
-    "'@2026-01-31 12:00' (UTC unless it has a zone)";
+    "beginning, end, an offset, -N (N offsets before the end, which may be fewer records after "
+    "transactions or compaction), or a time such as -1h or '@2026-01-31 12:00' (UTC unless it has "
+    "a zone)";
 
 /// "1h30m" or "10 minutes", in ms.
 std::optional<std::int64_t> parse_span(std::string_view text);
@@ -29,6 +31,11 @@ Result<std::int64_t> parse_time(std::string_view text, WallTime now);
 Result<StartPoint> parse_start_point(std::string_view text, WallTime now = {});
 /// For CLI11: empty if the text is a position.
 std::string check_position(const std::string& text);
+/// Fails for an offset that no partition has reached, and that looks like a date or a Unix time.
+/// It would otherwise stand for the end.
+Result<> check_is_no_time(const StartPoint& position, Offset highest_end);
+/// "9:30" or "14:05".
+bool resembles_time_of_day(std::string_view text);
 
 struct PositionRange {
   StartPoint from = {};

@@ -49,6 +49,9 @@ class Producing {
 
  private:
   bool is_typed() const { return arguments_.from_standard_input() && session_.input.is_terminal(); }
+  bool is_interrupted_transaction() const {
+    return arguments_.producer.transactional_id && session_.stop.is_set();
+  }
   Task<Result<>> send_all();
   Task<Result<>> send(std::string_view line);
   Task<Result<client::Delivery>> send_waiting(client::ProducerRecord record);
@@ -112,11 +115,15 @@ Task<int> Producing::run() {
   tasks_.spawn(explain_delay());
   tasks_.spawn(explain_silence());
   is_topic_missing_ = co_await is_missing_topic(producer_.cluster(), arguments_.topic);
-  session_.takes_its_time = true;
+  session_.takes_its_time = session_.judges_signals = true;
   const auto sent = co_await send_all();
   co_await await_answers();
   Result<> committed;
-  if (all_settled_.is_set()) committed = co_await transactions_.end(sent);
+  // Ctrl-C also ends the program that writes to the pipe, so even the end of the input proves
+  // nothing.
+  Result<> input = sent;
+  if (is_interrupted_transaction()) input = fail(ErrorCode::request_timed_out, "interrupted");
+  if (all_settled_.is_set()) committed = co_await transactions_.end(input);
   // Each record's fate is in under_way_.
   const Duration patience = std::chrono::seconds(transactions_.not_committed() > 0 ? 5 : 0);
   static_cast<void>(co_await producer_.close(session_.shard.clock().now() + patience));
@@ -160,6 +167,7 @@ int Producing::conclude(Result<> sent, const Result<>& committed) {
 Task<Result<>> Producing::send_all() {
   while (true) {
     while (const auto line = lines_.next()) {
+      if (is_interrupted_transaction()) break;
       if (arguments_.rate > 0 && !co_await keep_pace()) break;
       CO_TRY(co_await send(*line));
     }

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "core/program.hpp"
 #include "format.hpp"
 #include "positions.hpp"
 
@@ -13,7 +14,7 @@ namespace {
 
 Result<std::int64_t> timestamp_in(const std::string& text, WallTime now) {
   std::int64_t ms = 0;
-  if (CLI::detail::lexical_cast(text, ms) && !text.empty()) return ms;
+  if (CLI::detail::lexical_cast(as_decimal(text), ms) && !text.empty()) return ms;
   if (text == "now") return no_timestamp;
   return parse_time(std::string_view(text).substr(text.starts_with('@') ? 1 : 0), now);
 }

@@ -40,7 +40,7 @@ bool read_assignments(const std::vector<std::string>& texts, client::NewTopic& t
     std::vector<BrokerId> replicas;
     for (const auto& id : CLI::detail::split(text, ',')) {
       std::int32_t number = 0;
-      if (!CLI::detail::lexical_cast(id, number)) {
+      if (!CLI::detail::lexical_cast(as_decimal(id), number)) {
         refuse(fmt::format("expected broker IDs such as 1,2,3, found '{}'", text));
         return false;
       }

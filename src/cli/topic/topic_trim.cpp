@@ -9,6 +9,7 @@
 #include "core/shared_logic.hpp"
 #include "records/positions.hpp"
 #include "topic_commands.hpp"
+#include "undated_records.hpp"
 
 namespace cairn::cli {
 namespace {
@@ -68,8 +69,51 @@ Task<Result<client::Partitions>> partitions_to_trim(Admin& admin, const TrimArgu
   co_return partitions;
 }
 
-Task<Result<Trims>> plan_trims(Admin& admin, const TrimArguments& arguments, WallTime now) {
+/// Returns where the records without a timestamp begin that a trim by time would delete.
+Task<Result<std::map<TopicPartition, Offset>>> find_undated(Session& session, Admin& admin,
+                                                            const Trims& trims) {
+  client::Partitions partitions;
+  for (const auto& [partition, trim] : trims) {
+    if (trim.to > trim.from) partitions.push_back(partition);
+  }
+  std::map<TopicPartition, Offset> undated;
+  if (partitions.empty()) co_return undated;
+  const ResetGoal any_time{.to = {StartPoint::Kind::time, 0}};
+  CO_TRY(const auto first_dated, co_await reset_targets(admin, partitions, {}, any_time));
+  std::map<TopicPartition, OffsetRange> ranges;
+  for (const auto& [partition, first] : first_dated) {
+    const Trim& trim = trims.at(partition);
+    if (first.offset >= trim.to) undated[partition] = trim.from;
+    if (first.offset < trim.to) ranges[partition] = {trim.from, trim.to};
+  }
+  client::Consumer consumer(session.shard, session.network, admin.cluster().options(), {});
+  auto found = co_await find_undated_ends(consumer, std::move(ranges));
+  static_cast<void>(co_await consumer.close());
+  if (code_of(found) == ErrorCode::topic_authorization_failed) {
+    fmt::print(stderr,
+               "cairn: warning: new records without a timestamp may be deleted too; checking "
+               "that needs Read on the topic\n");
+    co_return undated;
+  }
+  if (found) found->merge(undated);
+  co_return found;
+}
+
+Task<Result<>> spare_undated(Session& session, Admin& admin, Trims& trims) {
+  CO_TRY(const auto undated, co_await find_undated(session, admin, trims));
+  for (const auto& [partition, first] : undated) {
+    fmt::print(stderr,
+               "cairn: warning: {} keeps the offsets {} to {}, because records there have no "
+               "timestamp; to delete them, give --before an offset\n",
+               partition, first, trims.at(partition).to - 1);
+    trims.at(partition).to = first;
+  }
+  co_return Result<>();
+}
+
+Task<Result<Trims>> plan_trims(Session& session, Admin& admin, const TrimArguments& arguments) {
   using Kind = StartPoint::Kind;
+  const WallTime now = session.shard.clock().wall();
   CO_TRY(const StartPoint before, parse_start_point(arguments.before, now));
   CO_TRY(const auto partitions, co_await partitions_to_trim(admin, arguments));
   const ResetGoal to_start, to_end{.to = {Kind::end}}, to_target{.to = before};
@@ -86,6 +130,9 @@ Task<Result<Trims>> plan_trims(Admin& admin, const TrimArguments& arguments, Wal
                                  partition, end));
     }
     trims[partition] = {starts.at(partition).offset, target.offset, end};
+  }
+  if (before.kind == Kind::time) {
+    CO_TRY(co_await spare_undated(session, admin, trims));
   }
   co_return trims;
 }
@@ -126,7 +173,7 @@ Task<int> apply_trims(const Globals& globals, Admin& admin, Trims& trims) {
 }
 
 Task<int> trim_topic(Session& session, Globals globals, TrimArguments arguments, Admin& admin) {
-  auto trims = co_await plan_trims(admin, arguments, session.shard.clock().wall());
+  auto trims = co_await plan_trims(session, admin, arguments);
   if (!trims) co_return report(globals, "trim topic " + arguments.topic, trims.error());
   std::int64_t records = 0;
   for (const auto& [partition, trim] : *trims) records += trim.to - trim.from;

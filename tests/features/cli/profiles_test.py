@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import pathlib
+import shutil
 import signal
 import socket
 import stat
@@ -14,6 +15,7 @@ import pytest
 from cairn_process import CAIRN
 from failing_commands import closed_address
 from namespaces import in_namespaces
+from needs import skip
 from waiting import WAIT_SECONDS, wait_until
 
 pytestmark = pytest.mark.seconds(10)
@@ -73,6 +75,40 @@ def test_options_and_variables_take_precedence_over_the_current_profile(user, cl
     assert "the profiles are dead, good" in user("topic", "list", "--profile", "god", code=2)
     user("profile", "delete", "good")
     assert [(one["profile"], one["current"]) for one in json.loads(user("profile", "list", "--json"))] == [("dead", False)]
+
+
+def test_a_current_profile_of_another_user_is_used_or_named(user, cli):
+    def as_another_user(code):
+        done = subprocess.run([user.home / "cairn", "topic", "list"], env=user.environment, user=1234, capture_output=True, text=True,
+                              timeout=WAIT_SECONDS)
+        assert done.returncode == code, done
+        return done.stderr
+    if os.geteuid() != 0:
+        skip("needs root")
+    cli("topic", "create", "in-staging")
+    user("profile", "set", "staging", "--bootstrap", cli.bootstrap)
+    user("profile", "use", "staging")
+    profiles = user.home / ".config/cairn/profiles"
+    os.chown(profiles / "current", 1234, 1234)
+    assert "in-staging" in user("topic", "list")
+    shutil.copy(CAIRN, user.home)
+    for folder in (user.home, *profiles.parents[:2], profiles):
+        folder.chmod(0o755)
+    assert "staging.properties" in as_another_user(code=2)
+    profiles.chmod(0o700)
+    assert "the current profile is unknown" in as_another_user(code=2)
+    (profiles / "current").unlink()
+    (profiles / "current").symlink_to("absent")
+    assert "the current profile is unknown" in user("topic", "list", code=2)
+
+
+def test_a_profile_names_what_it_keeps_for_another_address(user):
+    user("profile", "set", "p", "--bootstrap", "127.0.0.1:1", "-X", "client.id=old")
+    assert "keeps" not in user("profile", "set", "p", "--bootstrap", "127.0.0.1:1", "-X", "acks=1")
+    (user.home / "new").write_text("bootstrap.servers=127.0.0.1:2\n")
+    assert "for its new address: acks, client.id;" in user("profile", "set", "p", "--command-config", "new")
+    (user.home / "new").write_text('bootstrap.servers="127.0.0.1:2"\n')
+    assert "quotes" in user("profile", "set", "p", "--command-config", "new", code=2)
 
 
 def test_a_profile_is_checked_before_it_replaces_the_old_one(user):

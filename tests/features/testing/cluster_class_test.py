@@ -289,3 +289,23 @@ def test_the_nodes_end_when_their_directory_is_deleted(folder):
     wait_until(lambda: socket.socket().connect_ex(("127.0.0.1", port + 47)) == 0, "the watcher's first look")
     shutil.rmtree(cluster.directory)
     wait_until(lambda: not processes_of(folder), "the end of all processes")
+
+
+@in_namespaces
+def test_a_cluster_has_the_port_that_the_test_chooses():
+    with Cluster(port=19092, config={"listeners": "PLAINTEXT://127.0.0.1:19092,CONTROLLER://127.0.0.1:19093"}) as cluster:
+        assert cluster.bootstrap == "127.0.0.1:19092"
+
+
+@pytest.mark.parametrize(("config", "remedy"), [({"listeners": "PLAINTEXT://127.0.0.1:9,CONTROLLER://127.0.0.1:8"}, "port= in the fixture"),
+                                                ({"log.dirs": "kafka-logs"}, "absolute path")])
+def test_a_setting_that_cannot_work_is_rejected_before_a_node_starts(config, remedy):
+    with pytest.raises(CairnError, match=remedy):
+        Cluster(config=config)
+
+
+@pytest.mark.parametrize("name", ["Outer$Inner", "%TEMP%", "@scope@"])
+def test_a_folder_may_look_like_a_placeholder(folder, name):
+    (folder / name).mkdir()
+    with Cluster(parent=folder / name, topics={"t": 1}) as cluster:
+        assert cluster.leader("t") == 1

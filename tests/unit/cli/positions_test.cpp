@@ -30,6 +30,28 @@ TEST(Positions, a_time_before_1970_is_not_the_end_of_the_log) {
   EXPECT_EQ(parse_start_point("@1969-12-31T23:59:59.999")->number, 0);
 }
 
+TEST(Positions, a_time_of_day_is_no_range_of_offsets) {
+  for (const char* text : {"09:30", "10:05", "00:00", "9:30:00"})
+    EXPECT_FALSE(parse_position_range(text, {})) << text;
+  for (const char* text : {"0:10", "10:20", "00000000000000000100:200"})
+    EXPECT_TRUE(parse_position_range(text, {})) << text;
+}
+
+TEST(Positions, an_offset_beyond_every_end_must_not_look_like_a_time) {
+  const auto is_accepted = [](std::int64_t number, std::int64_t end) {
+    return check_is_no_time({StartPoint::Kind::offset, number}, Offset(end)).has_value();
+  };
+  for (const std::int64_t time :
+       {noon / 1000, noon, noon * 1000, noon * 1'000'000, std::int64_t{20'260'131},
+        std::int64_t{202'601'311'200}, std::int64_t{20'260'131'120'000}}) {
+    EXPECT_FALSE(is_accepted(time, 48)) << time;
+    EXPECT_TRUE(is_accepted(time, time)) << time;
+  }
+  for (const std::int64_t far : {std::int64_t{99'999}, std::int64_t{1'000'000'000},
+                                 std::int64_t{9'999'999'999}, std::int64_t{INT32_MAX}, INT64_MAX})
+    EXPECT_TRUE(is_accepted(far, 48)) << far;
+}
+
 TEST(Positions, a_range_is_split_between_its_times) {
   const WallTime now = from_timestamp(noon);
   const auto until = [now](const char* text) {
