@@ -124,7 +124,12 @@ bool owns_store(const std::optional<OwnerMark>& mark, const Claimant& claimant) 
   const auto named = std::ranges::find(mark->brokers, self.id, &MarkedBroker::id);
   if (named == mark->brokers.end()) return false;
   if (named->incarnation == self.incarnation) return true;
-  return is_same_place(named->site, self.site) && remembers_start(history, named->recorded_start);
+  if (named->site)
+    return is_same_place(named->site, self.site) && remembers_start(history, named->recorded_start);
+  // Another broker's write has dropped the site, so the start that the mark names must prove it.
+  const auto start =
+      std::ranges::find(history.brokers, named->incarnation, &MarkedBroker::incarnation);
+  return start != history.brokers.end() && is_same_place(start->site, self.site);
 }
 
 std::optional<std::string> missing_mount(const OwnerMark& history, const Site& now) {

@@ -115,6 +115,18 @@ TEST_F(StoreOwnership, extends_to_the_brokers_that_an_owner_has_seen_register) {
   EXPECT_TRUE(owns_store(mark, second));
 }
 
+TEST_F(StoreOwnership, survives_a_restart_after_another_broker_has_replaced_the_mark) {
+  Claimant second{.self = {.id = BrokerId(2), .incarnation = {2, 2}, .site = Site()},
+                  .registered = original.registered};
+  mark = renewed_mark({}, second);
+  const Claimant snapshot = restarted(original);
+  EXPECT_TRUE(owns_store(mark, snapshot));
+  EXPECT_FALSE(owns_store(mark, restarted_at({"later", "inode", {"a:9092"}})));
+  second.registered = restarted(original).registered;
+  mark = renewed_mark(*mark, second);
+  EXPECT_FALSE(owns_store(mark, snapshot));
+}
+
 TEST_F(StoreOwnership, moves_with_a_claim_and_not_to_a_copy_of_the_claimant) {
   Claimant copy = restarted_at({"later", "other", {"b:9092"}});
   copy.claim = 5;
