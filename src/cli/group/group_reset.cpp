@@ -83,7 +83,7 @@ Result<> check_clamped(const ResetGoal& goal, const client::CommittedOffsets& ta
                  used);
   }
   if (goal.to.kind != StartPoint::Kind::offset) return {};
-  TRY(check_is_no_time(goal.to, survey::highest_offset(targets)));
+  TRY(check_is_no_time(goal.to, survey::highest_offset(targets), "--to"));
   const auto clamped = std::ranges::find_if(
       targets, [&goal](const auto& one) { return one.second.offset != Offset(goal.to.number); });
   if (clamped == targets.end()) return {};

@@ -26,7 +26,7 @@ Task<Result<>> start_new_topics(client::Admin& admin, client::ShareAdmin& shares
   CO_TRY(auto partitions, co_await partitions_named(admin, std::move(topics)));
   const ResetGoal goal{.to = start};
   CO_TRY(const auto targets, co_await reset_targets(admin, std::move(partitions), {}, goal));
-  CO_TRY(check_is_no_time(start, survey::highest_offset(targets)));
+  CO_TRY(check_is_no_time(start, survey::highest_offset(targets), "--offset"));
   const auto altered = co_await survey::apply_reset(shares, arguments.share, targets);
   // Another member has joined first, and has chosen the start.
   co_return code_of(altered) == ErrorCode::non_empty_group ? Result<>{} : altered;

@@ -11,7 +11,7 @@ runtime::Task<Result<>> EndOfReading::note(client::Partitions partitions) {
   CO_TRY(const auto ends, co_await consumer_.end_offsets(std::move(partitions)));
   std::map<TopicPartition, std::int64_t> times;
   for (const auto& [partition, end] : ends) highest_end_ = std::max(highest_end_, end.offset);
-  CO_TRY(check_is_no_time(until_, highest_end_));
+  CO_TRY(check_is_no_time(until_, highest_end_, "--until"));
   for (const auto& [partition, end] : ends) {
     Offset& own = ends_[partition] = end.offset;
     if (until_.kind == Kind::beginning) own = Offset(0);

@@ -137,17 +137,18 @@ std::string check_position(const std::string& text) {
   return position ? "" : position.error().why;
 }
 
-Result<> check_is_no_time(const StartPoint& position, Offset highest_end) {
+Result<> check_is_no_time(const StartPoint& position, Offset highest_end, std::string_view option) {
   const std::int64_t number = position.number;
   if (position.kind != StartPoint::Kind::offset || Offset(number) <= highest_end ||
       !resembles_time(number))
     return {};
   const bool is_in_ms = number >= 1'000'000'000'000 && number < 10'000'000'000'000;
+  const std::string example =
+      is_in_ms ? fmt::to_string(number) : "1769860800000 (ms) or @2026-01-31";
   return fail(ErrorCode::offset_out_of_range, "the offset lies beyond the end",
-              fmt::format("{} looks like a time, and the highest offset is {}; a time needs an @{}",
-                          number, highest_end,
-                          is_in_ms ? fmt::format(": @{}", number)
-                                   : ", and is in ms or a date: @1769860800000 or @2026-01-31"));
+              fmt::format("{} looks like a time, and the highest offset is {}; a time needs an @: "
+                          "{} @{}",
+                          number, highest_end, option, example));
 }
 
 bool resembles_time_of_day(std::string_view text) {

@@ -33,7 +33,7 @@ Result<StartPoint> parse_start_point(std::string_view text, WallTime now = {});
 std::string check_position(const std::string& text);
 /// Fails for an offset that no partition has reached, and that looks like a date or a Unix time.
 /// It would otherwise stand for the end.
-Result<> check_is_no_time(const StartPoint& position, Offset highest_end);
+Result<> check_is_no_time(const StartPoint& position, Offset highest_end, std::string_view option);
 /// "9:30" or "14:05".
 bool resembles_time_of_day(std::string_view text);
 

@@ -188,9 +188,10 @@ def test_a_typo_that_creates_something_says_so(cairn):
     said = errors(cairn, "produce", "invocies", stdin="x\n")
     assert said == "cairn: created topic invocies, which did not exist; did you mean invoices?\n"
     cairn("consume", "invoices", "-g", "billing", "-e")
-    assert errors(cairn, "group", "reset", "billing", "--to", "end") == ""
+    cluster = f"cairn: using the cluster at {cairn.bootstrap}\n"
+    assert errors(cairn, "group", "reset", "billing", "--to", "end") == cluster
     said = errors(cairn, "group", "reset", "biling", "--topic", "invoices", "--to", "end")
-    assert said == "cairn: created group biling, which did not exist; did you mean billing?\n"
+    assert said == cluster + "cairn: created group biling, which did not exist; did you mean billing?\n"
     assert "creating group billling; did you mean billing?" in errors(cairn, "consume", "invoices", "-g", "billling", "-e")
 
 

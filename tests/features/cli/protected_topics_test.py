@@ -96,7 +96,7 @@ def test_only_a_terminal_is_asked_before_an_internal_topic_is_deleted(cli):
         done = delete_on_a_terminal(cli, typed, "other", OFFSETS)
         assert done.returncode == 1 and "committed offsets" in done.stderr and "[y/N]" in done.stderr, done
     assert len(cli.json("topic", "list", "--internal")) == 3
-    assert delete_on_a_terminal(cli, b"", "other").stderr == ""
+    assert delete_on_a_terminal(cli, b"", "other").stderr == f"cairn: using the cluster at {cli.bootstrap}\n"
     assert delete_on_a_terminal(cli, b"Y\n", OFFSETS).stdout == f"deleted topic {OFFSETS}\n"
     for delete in (lambda: delete_on_a_terminal(cli, b"", OFFSETS, "--yes"), lambda: cli.attempt("topic", "delete", OFFSETS)):
         commit()

@@ -39,7 +39,7 @@ TEST(Positions, a_time_of_day_is_no_range_of_offsets) {
 
 TEST(Positions, an_offset_beyond_every_end_must_not_look_like_a_time) {
   const auto is_accepted = [](std::int64_t number, std::int64_t end) {
-    return check_is_no_time({StartPoint::Kind::offset, number}, Offset(end)).has_value();
+    return check_is_no_time({StartPoint::Kind::offset, number}, Offset(end), "--to").has_value();
   };
   for (const std::int64_t time :
        {noon / 1000, noon, noon * 1000, noon * 1'000'000, std::int64_t{20'260'131},
