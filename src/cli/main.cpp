@@ -302,6 +302,7 @@ void ignore_failures_of_stderr() {
 int main(int argc, char** argv) {
   runtime::asio::prepare_process();
   ignore_failures_of_stderr();
+  std::setvbuf(stdout, nullptr, _IONBF, 0);  // Printer has the buffer
   runtime::asio::locate_bundled_libraries();
   RealMachine machine;
   return cli::run(argc, argv, machine);

@@ -4,6 +4,7 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/base/text.hpp>
 #include <cairn/config/foreign_periods.hpp>
@@ -150,15 +151,16 @@ void add_records(const ConfigResource& resource, const Overrides& before, const 
 template <class Entries, class MayBeNull>
 ApiError check_entries(const Entries& entries, MayBeNull&& may_be_null) {
   std::set<std::string_view> keys;
-  std::string nulls;
+  std::vector<std::string_view> nulls;
   for (const auto& entry : entries) {
     if (!keys.insert(entry.name).second) {
       return error(ErrorCode::invalid_request, "Error due to duplicate config keys");
     }
-    if (!entry.value && !may_be_null(entry)) nulls += (nulls.empty() ? "" : ", ") + entry.name;
+    if (!entry.value && !may_be_null(entry)) nulls.push_back(entry.name);
   }
   if (nulls.empty()) return {};
-  return error(ErrorCode::invalid_request, "Null value not supported for : " + nulls);
+  return error(ErrorCode::invalid_request,
+               fmt::format("Null value not supported for : {}", fmt::join(nulls, ", ")));
 }
 
 template <class Resources>

@@ -4,6 +4,7 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/config/describe.hpp>
 #include <cairn/config/remote_storage.hpp>
@@ -67,13 +68,15 @@ struct TopicPlan {
 
 ApiError plan_configs(const config::ServerConfig& server, const Creatable& topic, TopicPlan& plan) {
   std::vector<config::Alteration> alterations;
-  std::string nulls;
+  std::vector<std::string_view> nulls;
   for (const auto& entry : topic.configs) {
-    if (!entry.value) nulls += (nulls.empty() ? "" : ",") + entry.name;
+    if (!entry.value) nulls.push_back(entry.name);
     alterations.push_back({entry.name, config::AlterOperation::set, entry.value});
   }
   if (!nulls.empty()) {
-    return error(ErrorCode::invalid_config, "Null value not supported for topic configs: " + nulls);
+    return error(
+        ErrorCode::invalid_config,
+        fmt::format("Null value not supported for topic configs: {}", fmt::join(nulls, ",")));
   }
   if (alterations.empty()) return {};
   auto overrides = config::apply_alterations(ResourceType::topic, {}, alterations);

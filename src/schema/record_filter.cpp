@@ -85,7 +85,10 @@ bool RecordFilter::is_in(std::string_view text) const {
                               re2::RE2::UNANCHORED, nullptr, 0);
   };
   if (has_match(text)) return true;
-  return has_json_escapes(text) && has_match(without_json_escapes(text));
+  if (!has_json_escapes(text)) return false;
+  const std::string plain = without_json_escapes(text);
+  // A string may hold another document, whose escapes are then doubled.
+  return has_match(plain) || (plain.contains('\\') && has_match(without_json_escapes(plain)));
 }
 
 bool RecordFilter::reads_whole(const SearchedRecord& shown) const {

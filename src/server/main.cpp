@@ -297,6 +297,14 @@ runtime::Task<> run(Machine& machine, CommandLine line, int& exit_code) {
   machine.data.shard.stop();
 }
 
+/// For the help, the version and --print-config.
+int with_output(int exit_code) {
+  if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return exit_code;
+  std::fputs("cairnd: cannot write the output\n", stderr);
+  runtime::asio::flush_logs();
+  return 1;
+}
+
 }  // namespace
 }  // namespace cairn::server
 
@@ -304,7 +312,7 @@ int main(int argc, char** argv) {
   using namespace cairn;
   int exit_code = 0;
   const auto line = server::parse_command_line(argc, argv, exit_code);
-  if (!line) return exit_code;
+  if (!line) return server::with_output(exit_code);
   runtime::asio::report_crashes(fmt::format("cairnd {} (commit {})", version(), build_commit()));
   server::configure_libraries();
   runtime::asio::locate_bundled_libraries();
@@ -320,5 +328,5 @@ int main(int argc, char** argv) {
   machine.control.shard.stop();
   machine.control.shard.join();
   runtime::asio::flush_logs();
-  return exit_code;
+  return server::with_output(exit_code);
 }

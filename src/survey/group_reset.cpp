@@ -86,7 +86,8 @@ Task<Result<client::CommittedOffsets>> reset_targets(Admin& admin, client::Parti
       target = exact->second;
     } else if (goal.by) {
       const auto from = committed.find(partition);
-      target = (from == committed.end() ? begin : from->second.offset) + *goal.by;
+      const Offset now = from == committed.end() ? begin : from->second.offset;
+      target = now + std::min(*goal.by, INT64_MAX - std::max<std::int64_t>(now.value(), 0));
     } else if (goal.to.kind == Kind::end) {
       target = end;
     } else if (goal.to.kind == Kind::offset) {

@@ -19,12 +19,18 @@ COMMAND_SECONDS = 120
 open_clusters: set[Cluster] = set()
 
 
+def word_of(value: object) -> str:
+    if value is None:
+        raise TypeError("None is not a value; omit the setting or the argument")
+    return os.fsdecode(value) if isinstance(value, bytes) else str(value)
+
+
 def settings_as(option: str, settings: Mapping[str, object] | None) -> list[str]:
     """Writes Python's booleans and lists as Kafka does."""
     def text(value: object) -> str:
         if isinstance(value, (list, tuple)):
             return ",".join(map(text, value))
-        return str(value).lower() if isinstance(value, bool) else str(value)
+        return str(value).lower() if isinstance(value, bool) else word_of(value)
     return [f"{option}={key}={text(value)}" for key, value in (settings or {}).items()]
 
 
@@ -111,7 +117,7 @@ class Cluster:
 
     def run(self, *arguments: object, stdin: str = "", timeout: float = COMMAND_SECONDS) -> str:
         """Runs a `cairn` command against the cluster, and returns its output: run("consume", "orders", "--exit")."""
-        words = [str(one) for one in arguments]
+        words = [word_of(one) for one in arguments]
         if words[:2] == ["local", "start"]:
             words.append(f"--owner={self._owner}")
         if words[:1] == ["local"]:

@@ -85,13 +85,12 @@ Task<Result<>> ChosenPartitions::begin(client::Partitions partitions) {
   } else {
     std::map<TopicPartition, std::int64_t> times;
     for (const auto& partition : partitions) times[partition] = start.number;
+    // Records that arrive after the search must not be skipped.
+    CO_TRY(const auto ends, co_await consumer_.end_offsets(partitions));
     CO_TRY(const auto found, co_await consumer_.offsets_for_times(std::move(times)));
     for (const auto& [partition, place] : found) {
-      if (place.offset == no_offset) {
-        consumer_.seek_to(partition, client::OffsetReset::latest);
-      } else {
-        consumer_.seek(partition, place.offset);
-      }
+      consumer_.seek(partition,
+                     place.offset == no_offset ? ends.at(partition).offset : place.offset);
     }
   }
   co_return Result<>{};

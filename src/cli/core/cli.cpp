@@ -188,7 +188,7 @@ void name_cluster(const Globals& globals) {
 
 bool is_deletion(const CLI::App& app) {
   constexpr std::string_view names[] = {
-      "abort", "decommission",      "delete", "expire",    "remove",
+      "abort", "decommission",      "delete", "downgrade", "elect", "expire", "remove",
       "reset", "remove-controller", "trim",   "unregister"};
   const auto chosen = app.get_subcommands();
   return chosen.empty() ? std::ranges::count(names, app.get_name()) > 0
@@ -236,6 +236,17 @@ bool takes_integers(const CLI::Option& option) {
   const std::string type = option.get_type_name();
   return std::ranges::any_of(std::array{"INT", "UINT", "NODE", "PID"},
                              [&type](const char* name) { return type.starts_with(name); });
+}
+
+/// An empty value, as of an unset variable, would stand for 0 or for everything.
+void reject_empty_values(CLI::App& app, std::string_view group) {
+  const bool selects = group == "acl" || group == "quota" || group == "cluster";
+  for (CLI::Option* option : app.get_options()) {
+    if (option->get_items_expected_min() == 0 || !(selects || takes_integers(*option))) continue;
+    option->check([](const std::string& value) { return value.empty() ? "it is empty" : ""; });
+  }
+  for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; }))
+    reject_empty_values(*command, group.empty() ? command->get_name() : group);
 }
 
 /// CLI11 applies the transformation that was added last first, so every check sees the original.
@@ -308,6 +319,7 @@ void declare(CLI::App& app, Program& program) {
   add_kafka_tools(app, program);
   add_other_names(app);
   take_one_value_each(app);
+  reject_empty_values(app, "");
   restore_original_values(app);
 }
 

@@ -40,6 +40,7 @@ constexpr PropertyRule property_rules[] = {
     {"buffer.memory", Client::producer},
     {"compression.type", Client::producer, "--compression"},
     {"delivery.timeout.ms", Client::producer},
+    {"transaction.timeout.ms", Client::producer},
     {"enable.idempotence", Client::producer, "--no-idempotence"},
     {"linger.ms", Client::producer, "--linger"},
     {"max.block.ms", Client::producer},

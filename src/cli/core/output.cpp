@@ -7,6 +7,7 @@
 #include <iterator>
 
 #include <fmt/chrono.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -18,6 +19,19 @@ namespace {
 
 /// The errno of the first failed write to standard output. A FILE keeps only an error flag.
 int first_output_error = 0;
+
+/// Another process may have made the pipe non-blocking. Only an unbuffered stream loses nothing
+/// then.
+bool write_output(std::string_view text) {
+  while (true) {
+    text.remove_prefix(std::fwrite(text.data(), 1, text.size(), stdout));
+    if (text.empty()) return std::fflush(stdout) == 0;
+    if (errno != EAGAIN && errno != EINTR) return false;
+    std::clearerr(stdout);
+    pollfd output{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0};
+    ::poll(&output, 1, -1);
+  }
+}
 
 }  // namespace
 
@@ -101,8 +115,7 @@ bool Printer::settle() {
 
 bool Printer::flush() {
   if (!buffer_.empty() && !broken_) {
-    broken_ = std::fwrite(buffer_.data(), 1, buffer_.size(), stdout) != buffer_.size() ||
-              std::fflush(stdout) != 0;
+    broken_ = !write_output(buffer_);
     if (broken_ && first_output_error == 0) first_output_error = errno;
   }
   buffer_.clear();
@@ -110,7 +123,8 @@ bool Printer::flush() {
 }
 
 int output_error() {
-  if (std::fflush(stdout) != 0 && first_output_error == 0) first_output_error = errno;
+  const bool has_failed = std::fflush(stdout) != 0 || std::ferror(stdout) != 0;
+  if (has_failed && first_output_error == 0) first_output_error = errno != 0 ? errno : EIO;
   return first_output_error;
 }
 

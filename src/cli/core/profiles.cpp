@@ -126,14 +126,15 @@ Task<Result<>> Profiles::remove(std::string name) {
   co_return naming_file(removed, "delete", path);
 }
 
-/// Another user's home folder may be closed, as after `su`, and then has no profiles. Once their
-/// folder is visible, a choice that cannot be read must not send a command to another cluster.
+/// Another user's home folder may be closed, as after `su`, and then has no profiles. Once its
+/// .config is visible, a choice that cannot be read must not send a command to another cluster.
 Task<Result<std::string>> Profiles::current() {
   if (folder_.empty()) co_return "";
   const auto entries = co_await session_.disk.list(folder_);
   if (!entries && runtime::is_not_found(entries.error())) co_return "";
   if (!entries) {
-    const auto parent = co_await session_.disk.stat(runtime::parent_directory(folder_));
+    const auto parent =
+        co_await session_.disk.stat(runtime::parent_directory(runtime::parent_directory(folder_)));
     if (!parent || !parent->exists || !parent->is_directory) co_return "";
     co_return invalid(fmt::format("cannot read {}: {}{}", folder_, entries.error().message(),
                                   unknown_profile_remedy));
@@ -141,6 +142,8 @@ Task<Result<std::string>> Profiles::current() {
   if (std::ranges::count(*entries, "current", &runtime::DirectoryEntry::name) == 0) co_return "";
   const Result<std::string> content = co_await read_text_file(session_, current_file());
   if (!content) co_return invalid(content.error().message() + std::string(unknown_profile_remedy));
+  if (text::trim(*content).empty())
+    co_return invalid(fmt::format("{} is empty{}", current_file(), unknown_profile_remedy));
   co_return std::string(text::trim(*content));
 }
 

@@ -9,8 +9,27 @@
 
 namespace cairn::cli {
 
+namespace {
+
+/// A pipe has the size 0, and must not pass for an empty file.
+runtime::Task<Result<Bytes>> read_regular_file(runtime::Disk& disk, std::string path) {
+  CO_TRY(const auto file, co_await disk.open(std::move(path), runtime::OpenMode::read));
+  CO_TRY(const std::uint64_t size, co_await file->size());
+  Bytes content(std::max<std::uint64_t>(size, 1));
+  const Result<std::size_t> read = co_await file->read_at(0, content);
+  if (size == 0 && read != std::size_t{0}) {
+    co_return fail(ErrorCode::invalid_config,
+                   "it is a pipe or a device; save its content to a file, as in /dev/shm");
+  }
+  if (!read) co_return std::unexpected(read.error());
+  content.resize(*read);
+  co_return content;
+}
+
+}  // namespace
+
 runtime::Task<Result<std::string>> read_text_file(Session& session, std::string path) {
-  const auto bytes = co_await runtime::read_file(session.disk, path);
+  const auto bytes = co_await read_regular_file(session.disk, path);
   if (!bytes) {
     co_return invalid(fmt::format("cannot read {}: {}", path, bytes.error().why));
   }

@@ -188,6 +188,7 @@ Result<client::ProducerOptions> producer_options(const Properties& properties,
   read.time("linger.ms", options.linger);
   read.time("max.block.ms", options.max_block);
   read.time("delivery.timeout.ms", options.delivery_timeout);
+  read.time("transaction.timeout.ms", options.transaction_timeout);
   read.number("batch.size", options.batch_size);
   read.number("buffer.memory", options.buffer_memory);
   read.number("max.request.size", options.max_request_size);

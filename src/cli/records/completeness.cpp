@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/display.hpp>
+
 namespace cairn::cli {
 
 using runtime::Task;
@@ -98,6 +100,36 @@ Task<Result<bool>> has_read_everything(client::Consumer& consumer) {
   co_return std::ranges::all_of(ends, [&](const auto& end) {
     return consumer.position(end.first).value_or(Offset(0)) >= end.second.offset;
   });
+}
+
+Task<Result<>> check_other_members(client::Consumer& consumer, std::vector<std::string> topics) {
+  const std::set<TopicPartition> own = consumer.assignment();
+  client::Partitions others;
+  for (const std::string& name : topics) {
+    const client::TopicMetadata* const topic = consumer.cluster().metadata().topic(name);
+    for (std::size_t i = 0; topic != nullptr && i < topic->partitions.size(); ++i) {
+      const TopicPartition partition{name, topic->partitions[i].index};
+      if (!own.contains(partition)) others.push_back(partition);
+    }
+  }
+  if (others.empty()) co_return Result<>();
+  CO_TRY(const auto starts, co_await consumer.beginning_offsets(others));
+  CO_TRY(const auto ends, co_await consumer.end_offsets(others));
+  CO_TRY(const auto committed, co_await consumer.committed(std::move(others)));
+  const auto behind = std::ranges::count_if(ends, [&](const auto& end) {
+    const auto done = committed.find(end.first);
+    const Offset start = starts.at(end.first).offset;
+    return std::max(start, done == committed.end() ? start : done->second.offset) <
+           end.second.offset;
+  });
+  if (behind == 0) co_return Result<>();
+  const std::string why = fmt::format(
+      "other members of the group have {} with unread records; a killed member keeps its "
+      "partitions until its session expires",
+      counted(behind, "partition"));
+  if (own.empty()) co_return fail(ErrorCode::rebalance_in_progress, "it got no partition", why);
+  fmt::print(stderr, "cairn: warning: {}\n", why);
+  co_return Result<>();
 }
 
 Task<> commit_past_markers(client::Consumer& consumer, std::map<TopicPartition, Offset> ends) {

@@ -42,6 +42,10 @@ class Completeness {
 
 /// Whether a consumer without new records has read everything. Fails if a leader does not respond.
 runtime::Task<Result<bool>> has_read_everything(client::Consumer& consumer);
+/// Warns of the topics' partitions that other members of the group have, and have not read to their
+/// ends. Fails if this member has none, because those members may have been killed.
+runtime::Task<Result<>> check_other_members(client::Consumer& consumer,
+                                            std::vector<std::string> topics);
 /// Commits past the transaction markers that follow a group's last record, so that no lag remains.
 /// REQUIRES: every record before `ends` was printed.
 runtime::Task<> commit_past_markers(client::Consumer& consumer,

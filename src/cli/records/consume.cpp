@@ -153,6 +153,8 @@ Task<int> Consuming::run() {
   }
   const bool is_cut_short = result && must_reach_end() && !has_reached_end();
   if (result) co_await conclude_at_end();
+  if (result && must_reach_end() && !is_cut_short && grouped() && wants_more())
+    result = co_await check_other_members(consumer_, arguments_.topics);
   const auto closed = co_await consumer_.close();
   tasks_.cancel();
   co_await tasks_.join();
@@ -249,7 +251,6 @@ Task<Result<>> Consuming::loop() {
     if (arguments_.exit_at_end && grouped()) {
       CO_TRY(co_await end_.look(polled.empty()));
     }
-    if (!polled.empty()) quiet_since_ = session_.shard.clock().now();
     if (polled.empty() && !owes_commit_ && is_idle()) {
       CO_TRY(has_been_idle_, co_await confirm_idle());
       if (has_been_idle_) break;
@@ -260,7 +261,9 @@ Task<Result<>> Consuming::loop() {
     if (polled.empty() && !owes_commit_) continue;
     const bool has_records = !polled.empty();
     CO_TRY(co_await print(std::move(polled)));
-    if (has_records) stall_.note_progress();
+    if (!has_records) continue;
+    quiet_since_ = session_.shard.clock().now();
+    stall_.note_progress();
   }
   co_return Result<>{};
 }
@@ -268,6 +271,10 @@ Task<Result<>> Consuming::loop() {
 /// No record arrives from a broker that hangs either.
 Task<Result<bool>> Consuming::confirm_idle() {
   if (!plan_.checks_completeness) co_return true;
+  if (!consumer_.settled()) {  // a rebalance may wait for the session of a killed member
+    quiet_since_ = session_.shard.clock().now();
+    co_return false;
+  }
   CO_TRY(const bool is_done, co_await has_read_everything(consumer_));
   const Duration overdue =
       session_.shard.clock().now() - quiet_since_ - plan_.idle_limit.value_or(Duration());

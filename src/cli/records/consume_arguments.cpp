@@ -45,6 +45,7 @@ client::ConsumerOptions options_of(const ConsumeArguments& arguments, const Star
   options.group_instance_id = arguments.instance_id;
   options.auto_commit = false;
   options.max_poll_records = 5000;
+  options.fetch_max_bytes = 4 << 20;  // a response must arrive within --timeout on a slow link
   options.offset_reset = start.kind == StartPoint::Kind::end ? client::OffsetReset::latest
                                                              : client::OffsetReset::earliest;
   options.isolation = arguments.isolation == "committed" ? client::Isolation::read_committed

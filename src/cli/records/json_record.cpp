@@ -125,7 +125,7 @@ Result<std::optional<Number>> take_integer(JsonMembers& members, const std::stri
 Result<JsonRecord> JsonRecord::parse(std::string_view line) {
   constexpr std::string_view mark = "\xef\xbb\xbf";  // of a file that was appended to another
   line = text::trim(line.substr(line.starts_with(mark) ? mark.size() : 0));
-  if (!nlohmann::json::accept(line))
+  if (line.contains('\0') || !nlohmann::json::accept(line))  // the parser stops at a NUL
     return invalid("it is not JSON; each record must be on one line, as `jq -c` prints it");
   TRY(JsonMembers members, members_in(line, "it"));
   if (!members.contains("value") && !members.contains("value_base64")) {

@@ -84,9 +84,8 @@ Result<StartPoint> parse_end_of_range(std::string_view text, const StartPoint& f
 
 /// From 2004 to 2103, in seconds or finer. Numbers that stand for "the end" are not among them.
 bool resembles_time(std::int64_t number) {
-  static const re2::RE2 date(R"((19|20)\d\d(0[1-9]|1[0-2])[0-3]\d(\d\d){0,3})");
   if (number == INT32_MAX) return false;
-  if (re2::RE2::FullMatch(fmt::to_string(number), date)) return true;
+  if (resembles_date(number)) return true;
   if (number >= 1'000'000'000'000 && number < 10'000'000'000'000) return true;
   while (number >= 1'000'000'000'000) number /= 1000;
   return number >= 1'100'000'000 && number < 4'200'000'000;
@@ -100,7 +99,7 @@ Result<std::int64_t> parse_time(std::string_view text, WallTime now) {
   text = text::trim(text);
   // A year alone, and seconds or microseconds since 1970, would be read as another time than meant.
   if (const auto ms = text::number<std::int64_t>(text)) {
-    if (*ms >= in_1973 && *ms < in_5138) return *ms;
+    if (*ms >= in_1973 && *ms < in_5138 && !resembles_date(*ms)) return *ms;
     return fail(ErrorCode::invalid_config,
                 "a number must be in ms since 1970, such as @1769860800000; append 000 to seconds, "
                 "and write a date as @2026-01-31");
@@ -149,6 +148,11 @@ Result<> check_is_no_time(const StartPoint& position, Offset highest_end, std::s
               fmt::format("{} looks like a time, and the highest offset is {}; a time needs an @: "
                           "{} @{}",
                           number, highest_end, option, example));
+}
+
+bool resembles_date(std::int64_t number) {
+  static const re2::RE2 date(R"((19|20)\d\d(0[1-9]|1[0-2])[0-3]\d(\d{4}|\d{6})?)");
+  return re2::RE2::FullMatch(fmt::to_string(number), date);
 }
 
 bool resembles_time_of_day(std::string_view text) {

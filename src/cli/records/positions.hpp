@@ -34,6 +34,8 @@ std::string check_position(const std::string& text);
 /// Fails for an offset that no partition has reached, and that looks like a date or a Unix time.
 /// It would otherwise stand for the end.
 Result<> check_is_no_time(const StartPoint& position, Offset highest_end, std::string_view option);
+/// 20260131, also with hours, minutes and seconds.
+bool resembles_date(std::int64_t number);
 /// "9:30" or "14:05".
 bool resembles_time_of_day(std::string_view text);
 

@@ -35,6 +35,7 @@ class Producing {
       : session_(session),
         globals_(std::move(globals)),
         arguments_(std::move(arguments)),
+        transaction_timeout_(plan.options.transaction_timeout),
         lines_(session, plan.delimiter,
                ProduceInput::longest_line(arguments_, plan.options.max_request_size),
                arguments_.raw || arguments_.whole ? Reading::raw : Reading::text),
@@ -60,6 +61,8 @@ class Producing {
   void print_unreadable(const Error& why) const;
   std::uint64_t missed() const { return refused_.records + unanswered_.records; }
   void print_missed();
+  void print_uncommitted(const Result<>& committed) const;
+  Result<> check_progress();
   Task<> tell_of_missed();
   Task<> show_progress();
   Task<> explain_delay();
@@ -72,6 +75,7 @@ class Producing {
   Session& session_;
   Globals globals_;
   ProduceArguments arguments_;
+  Duration transaction_timeout_;
   LineSource lines_;
   client::Producer producer_;
   ProduceInput input_;
@@ -94,7 +98,7 @@ class Producing {
   bool is_topic_missing_ = false;
   std::optional<Instant> blocked_since_;  // the next record waits for the cluster's word, or room
   runtime::Latch all_settled_;
-  Instant began_{};
+  Instant began_{}, last_settled_{};
   runtime::TaskGroup tasks_;
 };
 
@@ -119,8 +123,11 @@ Task<int> Producing::run() {
   const auto sent = co_await send_all();
   co_await await_answers();
   Result<> committed;
-  // Ctrl-C also ends the program that writes to the pipe, so even the end of the input proves
-  // nothing.
+  // A signal may end the writer of the pipe first, which looks like the end of the input.
+  if (transactions_.not_committed() > 0 && lines_.total_bytes() == 0) {
+    auto& clock = session_.shard.clock();
+    co_await session_.stop.wait_until(clock, clock.now() + std::chrono::milliseconds(100));
+  }
   Result<> input = sent;
   if (is_interrupted_transaction()) input = fail(ErrorCode::request_timed_out, "interrupted");
   if (all_settled_.is_set()) committed = co_await transactions_.end(input);
@@ -149,12 +156,7 @@ int Producing::conclude(Result<> sent, const Result<>& committed) {
   }
   print_missed();
   input_.print_warnings();
-  if (transactions_.not_committed() > 0) {
-    const bool is_news = sent && !committed;
-    fmt::print(stderr, "cairn: the last transaction ({} records) was not committed{}{}\n",
-               transactions_.not_committed(), is_news ? ": " : "",
-               is_news ? committed.error().message() : "");
-  }
+  if (transactions_.not_committed() > 0) print_uncommitted(sent ? committed : Result<>());
   const bool done = sent && committed && !stopped && delivered_ == sent_;
   if (done && (globals_.errors_go_to_terminal || arguments_.report)) {
     fmt::print(stderr, "produced {} records to {}\n", delivered_, arguments_.topic);
@@ -163,12 +165,30 @@ int Producing::conclude(Result<> sent, const Result<>& committed) {
   return done ? 0 : 1;
 }
 
+void Producing::print_uncommitted(const Result<>& committed) const {
+  fmt::print(stderr, "cairn: the last transaction ({} records) {}{}{}\n",
+             transactions_.not_committed(),
+             transactions_.may_be_committed() ? "may have been committed" : "was not committed",
+             committed ? "" : ": ", committed ? "" : committed.error().message());
+  if (transactions_.may_be_committed()) {
+    fmt::print(stderr, "  Run `cairn transaction describe` before you repeat the command.\n");
+  } else if (session_.shard.clock().now() - began_ >= transaction_timeout_) {
+    fmt::print(stderr,
+               "  A transaction may last {}. Raise that with -X transaction.timeout.ms, or add "
+               "--records-per-transaction.\n",
+               human_duration(transaction_timeout_));
+  }
+}
+
 /// Asked to stop it reads no more, but sends what it has read: nobody reads that from a pipe again.
 Task<Result<>> Producing::send_all() {
   while (true) {
     while (const auto line = lines_.next()) {
       if (is_interrupted_transaction()) break;
-      if (arguments_.rate > 0 && !co_await keep_pace()) break;
+      if (arguments_.rate > 0) {
+        if (!co_await keep_pace()) break;
+        CO_TRY(check_progress());
+      }
       CO_TRY(co_await send(*line));
     }
     if (session_.stop.is_set()) break;
@@ -232,12 +252,24 @@ Task<bool> Producing::keep_pace() {
   co_return !session_.stop.is_set();
 }
 
+/// At a low rate the buffer never fills. An input without an end may outlast any outage.
+Result<> Producing::check_progress() {
+  reap();
+  if (arguments_.from_standard_input() || under_way_.empty()) return {};
+  const Duration limit = globals_.has_timeout ? producer_.cluster().options().api_timeout
+                                              : client::ProducerOptions().delivery_timeout;
+  const Instant since = std::max(under_way_.front().sent, last_settled_);
+  if (session_.shard.clock().now() - since < limit) return {};
+  return fail(ErrorCode::request_timed_out, "no record is acknowledged");
+}
+
 void Producing::reap() {
   while (!under_way_.empty() && under_way_.front().delivery.settled()) {
     const auto& [delivery, sent, place] = under_way_.front();
     const auto result = delivery.result();
     const std::uint64_t number = place;
     if (result && arguments_.report) waits_.note(sent, delivery.settled_at());
+    last_settled_ = delivery.settled_at();
     const bool is_invalid = delivery.is_invalid();
     under_way_.pop_front();
     if (result) {
@@ -353,6 +385,10 @@ Task<int> produce(Session& session, Globals globals, ProduceArguments arguments)
   ProducePlan plan = *std::move(planned);
   const auto client_options = globals.client_options();
   plan.options.max_block = client_options.api_timeout;
+  // Under a quota or on a slow link, records must not expire only because they were read early.
+  // A file has an end, at which the command fails without progress.
+  plan.options.buffer_memory = std::max(std::size_t{8} << 20, 2 * plan.options.max_request_size);
+  if (!arguments.from_standard_input()) plan.options.delivery_timeout = std::chrono::days(1);
   auto options = kafka::producer_options(globals.properties, plan.options);
   if (!options) co_return refuse(options.error().message());
   plan.options = *std::move(options);

@@ -14,7 +14,11 @@ namespace {
 
 Result<std::int64_t> timestamp_in(const std::string& text, WallTime now) {
   std::int64_t ms = 0;
-  if (CLI::detail::lexical_cast(as_decimal(text), ms) && !text.empty()) return ms;
+  if (CLI::detail::lexical_cast(as_decimal(text), ms) && !text.empty()) {
+    if (ms >= no_timestamp && !resembles_date(ms)) return ms;
+    return fail(ErrorCode::invalid_config,
+                "a number is in ms since 1970; write a date as 2026-01-31, and an age as -1h");
+  }
   if (text == "now") return no_timestamp;
   return parse_time(std::string_view(text).substr(text.starts_with('@') ? 1 : 0), now);
 }

@@ -45,7 +45,9 @@ Task<Result<std::string>> read_password(Session& session) {
   Bytes some(1024);
   while (!bytes.contains('\n') || text_start(bytes).encoding != TextEncoding::utf8) {
     const auto read = co_await session.input.read_some(some);
-    if (!read || *read == 0) break;
+    if (!read)
+      co_return invalid(fmt::format("cannot read the password: {}", read.error().message()));
+    if (*read == 0) break;
     bytes += as_text(BytesView(some).first(*read));
   }
   auto text = decode_text(bytes);

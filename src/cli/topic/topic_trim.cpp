@@ -86,7 +86,10 @@ Task<Result<std::map<TopicPartition, Offset>>> find_undated(Session& session, Ad
     if (first.offset >= trim.to) undated[partition] = trim.from;
     if (first.offset < trim.to) ranges[partition] = {trim.from, trim.to};
   }
-  client::Consumer consumer(session.shard, session.network, admin.cluster().options(), {});
+  client::ConsumerOptions options;
+  options.fetch_max_bytes = 256 << 10;  // a quota may apply
+  options.max_partition_fetch_bytes = 16 << 10;
+  client::Consumer consumer(session.shard, session.network, admin.cluster().options(), options);
   auto found = co_await find_undated_ends(consumer, std::move(ranges));
   static_cast<void>(co_await consumer.close());
   if (code_of(found) == ErrorCode::topic_authorization_failed) {
@@ -147,17 +150,37 @@ void print_trims(const Globals& globals, const Trims& trims) {
   const Printer out(globals.json ? table.json() + '\n' : table.text());
 }
 
+/// A broker trims the partitions of a request in turn, so one with thousands would time out.
+Task<std::map<TopicPartition, Result<Offset>>> delete_in_pieces(
+    Admin& admin, std::map<TopicPartition, Offset> before) {
+  constexpr std::size_t partitions_per_request = 100;
+  std::map<TopicPartition, Result<Offset>> results;
+  Result<> responded;
+  while (!before.empty()) {
+    std::map<TopicPartition, Offset> some;
+    while (!before.empty() && some.size() < partitions_per_request)
+      some.insert(before.extract(before.begin()));
+    if (responded) {
+      auto trimmed = co_await admin.delete_records(some);
+      if (trimmed) results.merge(*trimmed);
+      if (!trimmed) responded = std::unexpected(trimmed.error());
+    }
+    for (const auto& [partition, offset] : some) {
+      if (!responded) results.emplace(partition, std::unexpected(responded.error()));
+    }
+  }
+  co_return results;
+}
+
 /// Leaves in `trims` those that were carried out. Returns the exit code.
-Task<int> apply_trims(const Globals& globals, Admin& admin, Trims& trims) {
+Task<int> apply_trims(Admin& admin, Trims& trims) {
   std::map<TopicPartition, Offset> before;
   for (const auto& [partition, trim] : trims) {
     if (trim.to > trim.from) before[partition] = trim.to;
   }
-  const auto results = co_await admin.delete_records(std::move(before));
-  if (!results) trims.clear();
-  if (!results) co_return report(globals, "trim the topic", results.error());
+  const auto results = co_await delete_in_pieces(admin, std::move(before));
   int code = 0;
-  for (const auto& [partition, start] : *results) {
+  for (const auto& [partition, start] : results) {
     if (start) continue;
     trims.erase(partition);
     const ErrorCode error = start.error().code;
@@ -184,7 +207,7 @@ Task<int> trim_topic(Session& session, Globals globals, TrimArguments arguments,
     bool is_confirmed = arguments.is_confirmed;
     if (!is_confirmed) is_confirmed = co_await confirm_deletion(session, std::move(what));
     if (!is_confirmed) co_return report_stopped("any record was deleted");
-    code = co_await apply_trims(globals, admin, *trims);
+    code = co_await apply_trims(admin, *trims);
   }
   if (!trims->empty() || globals.json) print_trims(globals, *trims);
   if (arguments.dry_run) fmt::print(stderr, "dry run: no record was deleted\n");

@@ -31,6 +31,7 @@ runtime::Task<Result<>> Transactions::commit() {
   is_open_ = false;
   if (committed) co_return committed;
   aborted_ = records_;
+  may_be_committed_ = producer_.remedy() == client::Remedy::retry;
   // If the outcome is unknown, do not abort: closing the producer retries the commit once more.
   if (producer_.remedy() == client::Remedy::abort) static_cast<void>(co_await producer_.abort());
   co_return committed;

@@ -23,6 +23,8 @@ class Transactions {
 
   /// The number of records that were sent and are not known to be committed.
   std::uint64_t not_committed() const { return is_open_ ? records_ : aborted_; }
+  /// The commit of those got no response.
+  bool may_be_committed() const { return may_be_committed_; }
 
  private:
   runtime::Task<Result<>> commit();
@@ -31,7 +33,7 @@ class Transactions {
   bool are_used_;
   std::uint64_t size_;  // 0: no limit
   std::uint64_t records_ = 0;
-  bool is_open_ = false;
+  bool is_open_ = false, may_be_committed_ = false;
   std::uint64_t aborted_ = 0;
 };
 

@@ -4,15 +4,19 @@
 #include "crash_report.hpp"
 
 #include <atomic>
+#include <bit>
 #include <cstdlib>
 #include <exception>
+#include <span>
 #include <typeinfo>
 
 #include <cxxabi.h>
 #include <execinfo.h>
 #include <fmt/format.h>
+#include <poll.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <ucontext.h>
 #include <unistd.h>
 
 #include <cairn/base/fatal.hpp>
@@ -35,17 +39,24 @@ void format_line(CrashLine& line, fmt::format_string<Values...> format, Values&&
   *fmt::format_to_n(line.data(), line.size() - 1, format, std::forward<Values>(values)...).out = 0;
 }
 
+/// Another process may have made standard error non-blocking.
+void await_stderr() {
+  pollfd errors{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
+  ::poll(&errors, 1, -1);
+}
+
 template <class... Values>
 void print_line(fmt::format_string<Values...> format, Values&&... values) {
   CrashLine line{};
   format_line(line, format, std::forward<Values>(values)...);
   const std::string_view text(line.data());
+  await_stderr();
   [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, text.data(), text.size());
 }
 
 const char* name_of_signal(int number) {
-  constexpr std::array names{"SIGSEGV", "SIGBUS",  "SIGILL", "SIGFPE",
-                             "SIGABRT", "SIGTRAP", "SIGSYS"};
+  constexpr std::array names{"SIGSEGV", "SIGBUS", "SIGILL",  "SIGFPE", "SIGABRT",
+                             "SIGTRAP", "SIGSYS", "SIGQUIT", "SIGXCPU"};
   static_assert(names.size() == fatal_signals.size());
   return names[static_cast<std::size_t>(std::ranges::find(fatal_signals, number) -
                                         fatal_signals.begin())];
@@ -66,7 +77,24 @@ void unblock_signal(int number) {
   ::_exit(128 + number);
 }
 
-void report_crash(int number, siginfo_t* origin, void* /*context*/) {
+/// After a call through a wild pointer, the unwinder would fail at that address. It can begin at
+/// the caller, whose address is on top of the stack. Returns whether it has changed the context.
+bool return_from_wild_call([[maybe_unused]] const siginfo_t& origin,
+                           [[maybe_unused]] ucontext_t& context) {
+#ifdef __x86_64__
+  auto& registers = context.uc_mcontext.gregs;
+  if (origin.si_signo != SIGSEGV || origin.si_code <= 0 || origin.si_code == SI_KERNEL ||
+      std::bit_cast<greg_t>(origin.si_addr) != registers[REG_RIP])
+    return false;
+  registers[REG_RIP] = *std::bit_cast<const greg_t*>(registers[REG_RSP]);
+  registers[REG_RSP] += sizeof(greg_t);
+  return true;
+#else
+  return false;
+#endif
+}
+
+void report_crash(int number, siginfo_t* origin, void* context) {
   int none = 0;
   while (!first_fatal_signal.compare_exchange_strong(none, number)) ::pause();
   // Standard error may be blocked, and the other threads must not go on for long.
@@ -79,10 +107,17 @@ void report_crash(int number, siginfo_t* origin, void* /*context*/) {
   if (crash_cause[0] != 0) print_line("{}\n", crash_cause.data());
   print_line("{} crashed: signal={} thread={}; see \"A node keeps crashing\" in RUNBOOK.md\n",
              crashed_program.data(), name_of_signal(number), thread.data());
+  const bool is_wild = return_from_wild_call(*origin, *static_cast<ucontext_t*>(context));
+  if (is_wild) print_line("a call to the invalid address {}\n", origin->si_addr);
   std::array<void*, most_frames> frames{};
-  ::backtrace_symbols_fd(frames.data(), ::backtrace(frames.data(), most_frames), STDERR_FILENO);
-  const bool is_of_instruction = origin->si_code > 0 && number != SIGTRAP && number != SIGSYS;
-  if (!is_of_instruction) end_by_signal(number);
+  const auto depth = static_cast<std::size_t>(::backtrace(frames.data(), most_frames));
+  for (void* const& frame : std::span(frames).first(depth)) {
+    await_stderr();
+    ::backtrace_symbols_fd(&frame, 1, STDERR_FILENO);
+  }
+  const bool is_of_instruction = origin->si_code > 0 && (number == SIGSEGV || number == SIGBUS ||
+                                                         number == SIGILL || number == SIGFPE);
+  if (!is_of_instruction || is_wild) end_by_signal(number);
   ::signal(number, SIG_DFL);  // the instruction fails again, which ends process 1 too
 }
 
@@ -127,6 +162,9 @@ void report_crashes(std::string_view program) {
   action.sa_flags = SA_SIGINFO | SA_ONSTACK;
   sigfillset(&action.sa_mask);
   for (const int number : fatal_signals) {
+    struct sigaction inherited{};
+    ::sigaction(number, nullptr, &inherited);
+    if (number == SIGQUIT && inherited.sa_handler == SIG_IGN) continue;  // a background job
     ::sigaction(number, &action, nullptr);
     unblock_signal(number);
   }

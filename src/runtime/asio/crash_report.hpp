@@ -11,8 +11,8 @@
 namespace cairn::runtime::asio {
 
 /// The kernel ends a process without its handler if the failing thread blocks one of these.
-inline constexpr std::array fatal_signals{SIGSEGV, SIGBUS,  SIGILL, SIGFPE,
-                                          SIGABRT, SIGTRAP, SIGSYS};
+inline constexpr std::array fatal_signals{SIGSEGV, SIGBUS, SIGILL,  SIGFPE, SIGABRT,
+                                          SIGTRAP, SIGSYS, SIGQUIT, SIGXCPU};
 
 /// A second stack for the calling thread, on which the report of a stack overflow runs.
 class SignalStack {

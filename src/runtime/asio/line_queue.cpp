@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 
 #include <poll.h>
 #include <pthread.h>
@@ -20,7 +21,9 @@ thread_local bool is_writer_of_lines = false;
 /// Returns errno, and leaves in `text` what was not written.
 int write_text(int descriptor, std::string_view& text) {
   while (!text.empty()) {
-    const ssize_t written = ::write(descriptor, text.data(), text.size());
+    // Another stream may share the pipe, and only a write of up to PIPE_BUF bytes is atomic.
+    const std::size_t last = std::min(text.substr(0, PIPE_BUF).rfind('\n'), text.size() - 1);
+    const ssize_t written = ::write(descriptor, text.data(), last + 1);
     if (written > 0) {
       text.remove_prefix(static_cast<std::size_t>(written));
     } else if (written < 0 && errno == EAGAIN) {  // another process has made the pipe non-blocking
@@ -48,13 +51,19 @@ void LineQueue::push(std::string_view line) {
   // The report of dropped lines must not be dropped.
   if (!queued_.empty() && queued_.size() + line.size() > options_.most_bytes &&
       !is_writer_of_lines) {
-    ++dropped_;
-    return;
+    return drop(1);
   }
   queued_ += line;
   ++pushed_;
   has_lines_.notify_one();
   if (!is_writer_of_lines) wait_for_write(lock);
+}
+
+std::uint64_t LineQueue::take_unreported() { return unreported_.exchange(0); }
+
+void LineQueue::drop(std::uint64_t lines) {
+  dropped_ += lines;
+  unreported_ += lines;
 }
 
 void LineQueue::wait_for_write(std::unique_lock<std::mutex>& lock) {
@@ -77,7 +86,6 @@ void LineQueue::drain(Duration timeout) const {
 
 void LineQueue::run() {
   is_writer_of_lines = true;
-  std::uint64_t reported = 0;
   for (int last_error = 0;;) {
     std::unique_lock lock(mutex_);
     has_lines_.wait(lock, [this] { return !queued_.empty(); });
@@ -86,11 +94,11 @@ void LineQueue::run() {
     lock.unlock();
     std::string_view left = lines;
     const int error = write(left);
-    dropped_ += static_cast<std::uint64_t>(std::ranges::count(left, '\n'));
+    drop(static_cast<std::uint64_t>(std::ranges::count(left, '\n')));
     if (std::exchange(last_error, error) == 0 && error != 0 && options_.on_failure)
       options_.on_failure(error);
-    if (const std::uint64_t all = dropped_; error == 0 && all > reported && options_.on_dropped)
-      options_.on_dropped(all - std::exchange(reported, all));
+    if (error == 0 && unreported_ > 0 && options_.on_dropped)
+      options_.on_dropped(take_unreported());
     lock.lock();
     finished_ = last;
     has_written_.notify_all();

@@ -27,6 +27,7 @@ class LineQueue {
     std::function<void(std::uint64_t lines)> on_dropped = {};
     /// Called there when writes begin to fail, with errno.
     std::function<void(int error)> on_failure = {};
+    bool begins_mid_line = false;
   };
 
   static LineQueue& start(Options options);
@@ -37,6 +38,10 @@ class LineQueue {
   /// Returns once all earlier lines are written, or after the timeout. Safe in a signal handler.
   void drain(Duration timeout) const;
   std::uint64_t dropped() const { return dropped_; }
+  /// Of those, the ones that on_dropped has not been given, and now never is.
+  std::uint64_t take_unreported();
+  /// A blocked write may have written some of them.
+  std::uint64_t unfinished() const { return pushed_ - finished_; }
 
  private:
   using Time = std::chrono::steady_clock::time_point;
@@ -45,16 +50,17 @@ class LineQueue {
   void run();
   /// Returns errno, and leaves in `text` what was not written.
   int write(std::string_view& text);
+  void drop(std::uint64_t lines);
   void wait_for_write(std::unique_lock<std::mutex>& lock);
 
   const Options options_;
   std::mutex mutex_;
   std::condition_variable has_lines_, has_written_;
   std::string queued_;
-  std::atomic<std::uint64_t> pushed_ = 0, finished_ = 0, dropped_ = 0;  // in lines
+  std::atomic<std::uint64_t> pushed_ = 0, finished_ = 0, dropped_ = 0, unreported_ = 0;  // lines
   Time period_end_{};
-  Duration wait_left_{};      // in this period
-  bool is_mid_line_ = false;  // a write has failed there
+  Duration wait_left_{};                         // in this period
+  bool is_mid_line_ = options_.begins_mid_line;  // a write has failed there
 };
 
 }  // namespace cairn::runtime::asio

@@ -2,6 +2,7 @@
 #include "log.hpp"
 
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 
 #include <fcntl.h>
@@ -76,18 +77,45 @@ spdlog::logger* queued_logger(LineQueue& queue, const char* pattern) {
   return logger;
 }
 
+/// A FIFO without a reader can be opened only for reading too.
 int open_audit_file(const std::string& file) {
-  return ::open(file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+  constexpr int flags = O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK;
+  const int opened = ::open(file.c_str(), O_WRONLY | flags, 0640);
+  return opened < 0 && errno == ENXIO ? ::open(file.c_str(), O_RDWR | flags, 0640) : opened;
 }
 
-/// Follows a rotation by renaming. The old file stays in use while no new one can be created.
+/// As after a full disk.
+bool ends_mid_line(const std::string& file) {
+  struct stat status{};
+  if (::stat(file.c_str(), &status) != 0 || status.st_size == 0) return false;
+  const int descriptor = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
+  char last = '\n';
+  const bool is_read = ::pread(descriptor, &last, 1, status.st_size - 1) == 1;
+  ::close(descriptor);
+  return is_read && last != '\n';
+}
+
+/// Libraries print there, also just before they abort.
+void queue_stderr_stream() {
+  cookie_io_functions_t functions{};
+  functions.write = [](void* /*cookie*/, const char* text, std::size_t size) {
+    log_queue.load()->push({text, size});
+    return static_cast<ssize_t>(size);
+  };
+  std::FILE* const stream = ::fopencookie(nullptr, "w", functions);
+  if (stream != nullptr && std::setvbuf(stream, nullptr, _IOLBF, BUFSIZ) == 0) stderr = stream;
+}
+
+/// Follows a rotation by renaming. While no new file can be created, the old one stays in use
+/// unless it was deleted.
 int current_audit_file(const std::string& file, int& descriptor) {
   struct stat named{}, open{};
   if (::stat(file.c_str(), &named) == 0 && ::fstat(descriptor, &open) == 0 &&
       named.st_dev == open.st_dev && named.st_ino == open.st_ino)
     return descriptor;
   if (const int next = open_audit_file(file); next >= 0) ::close(std::exchange(descriptor, next));
-  return descriptor;
+  const bool is_deleted = ::fstat(descriptor, &open) == 0 && open.st_nlink == 0;
+  return is_deleted && S_ISREG(open.st_mode) ? -1 : descriptor;
 }
 
 void report_dropped_entries(std::uint64_t entries) {
@@ -97,7 +125,9 @@ void report_dropped_entries(std::uint64_t entries) {
 }
 
 void report_audit_failure(int error) {
-  logging::error("cannot write an audit log entry: {}", std::strerror(error));
+  logging::error("cannot write an audit log entry: {}",
+                 error == EBADF ? "the file was deleted, and its folder permits no new one"
+                                : std::strerror(error));
 }
 
 }  // namespace
@@ -114,8 +144,10 @@ void log_in_background(logging::Level lowest) {
   const auto report = [](std::uint64_t lines) {
     logging::error("dropped log lines: count={} cause=standard error was blocked or failed", lines);
   };
+  log_to_stderr(lowest);  // for the failure to start the thread
   log_queue = &LineQueue::start({"log", queued_log_bytes, [] { return STDERR_FILENO; }, report});
   logging::set_sink(&write_line, queued_logger(*log_queue, log_pattern), lowest);
+  queue_stderr_stream();
 }
 
 void print_in_background(std::string_view line) {
@@ -136,8 +168,9 @@ std::expected<void, std::string> audit_to(const std::string& file) {
     if (opened < 0) return std::unexpected(std::strerror(errno));
     descriptor = [file, opened]() mutable { return current_audit_file(file, opened); };
   }
-  audit_queue = &LineQueue::start({"audit", queued_audit_bytes, std::move(descriptor),
-                                   report_dropped_entries, report_audit_failure});
+  audit_queue =
+      &LineQueue::start({"audit", queued_audit_bytes, std::move(descriptor), report_dropped_entries,
+                         report_audit_failure, file != "-" && ends_mid_line(file)});
   if (file == "-") output_queue = audit_queue.load();
   logger = queued_logger(*audit_queue, R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ",%v})");
   audit::set_sink([](std::string_view members) { logger->info("{}", members); });
@@ -153,7 +186,13 @@ void drain_logs(Duration timeout) {
 void flush_logs() {
   constexpr Duration timeout = std::chrono::seconds(1);
   if (output_queue != nullptr && output_queue != audit_queue) output_queue.load()->drain(timeout);
-  drain_logs(timeout);
+  if (LineQueue* const audit = audit_queue) {
+    if (const std::uint64_t entries = audit->take_unreported()) report_dropped_entries(entries);
+    audit->drain(timeout);
+    if (audit->unfinished() > 0)
+      logging::error("the audit log is blocked, and loses up to {} entries", audit->unfinished());
+  }
+  if (log_queue != nullptr) log_queue.load()->drain(timeout);
 }
 
 std::uint64_t dropped_log_lines() { return log_queue == nullptr ? 0 : log_queue.load()->dropped(); }

@@ -50,6 +50,7 @@ ROWS = [
     Row("topic protect {n}", wire.INCREMENTAL_ALTER_CONFIGS),
     Row("topic unprotect {n}", wire.DESCRIBE_CONFIGS, succeeds=False),
     Row("produce {n} lines", wire.PRODUCE),
+    Row("produce {n} lines --rate 10", wire.PRODUCE),
     Row("produce {n} lines --transactional-id {n}", wire.END_TXN),
     Row("consume {n} --exit", wire.FETCH),
     Row("consume {n} --count 2", wire.FETCH),

@@ -90,12 +90,24 @@ def test_the_audit_log_counts_the_entries_that_it_could_not_write(node, cli, fol
         wait_until(lambda: f"dropped audit log entries: count={count}" in node.log.read_text(), "the error")
 
 
+def test_a_node_starts_and_stops_without_a_reader_of_its_audit_log_and_counts_the_loss(node, folder):
+    os.mkfifo(folder / "audit")
+    add_authorizer(node)
+    node.settings["cairn.audit.log"] = folder / "audit"
+    node.start()
+    delete_absent_topics(node, 3, 1000)
+    node.stop()
+    assert "the audit log is blocked, and loses up to 3 entries" in node.log.read_text()
+
+
 def test_the_audit_file_is_rotated_by_renaming(node, cli, folder):
     add_authorizer(node)
     node.settings["cairn.audit.log"] = audit = folder / "audit.jsonl"
+    audit.write_text('{"torn by a full di')
     node.start()
     cli("topic", "create", "before")
     wait_until(lambda: "before" in audit.read_text(), "the first entry")
+    assert json.loads(audit.read_text().splitlines()[1])["api"] == "CreateTopics"
     rotated = audit.rename(folder / "audit.jsonl.1")
     cli("topic", "create", "after")
     wait_until(lambda: audit.exists() and "after" in audit.read_text(), "an entry in a new file")

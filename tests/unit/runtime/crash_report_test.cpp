@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each way in which a server can fail prints its release, the thread and a trace, and ends by its
 // signal.
+#include <bit>
 #include <csignal>
 #include <stdexcept>
 
@@ -41,6 +42,18 @@ int recurse(const volatile char* outer) {
 TEST(CrashReportDeathTest, follows_a_stack_overflow) {
   EXPECT_EXIT(crash_by([] { recurse("x"); }), KilledBySignal(SIGSEGV), report_of("", "SIGSEGV"));
 }
+
+#ifdef __x86_64__
+void call_a_wild_pointer() {
+  void (*const volatile wild)() = std::bit_cast<void (*)()>(std::uintptr_t{0x10000});
+  wild();
+  logging::info("this line keeps the call from becoming a jump");
+}
+
+TEST(CrashReportDeathTest, has_the_callers_of_a_wild_pointer) {
+  EXPECT_EXIT(crash_by(call_a_wild_pointer), KilledBySignal(SIGSEGV), report_of("", "SIGSEGV"));
+}
+#endif
 
 TEST(CrashReportDeathTest, names_a_failed_assertion) {
   EXPECT_EXIT(crash_by([] { ASSERT(::getpid() == 0, "the reason"); }), KilledBySignal(SIGABRT),
