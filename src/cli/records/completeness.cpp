@@ -132,6 +132,26 @@ Task<Result<>> check_other_members(client::Consumer& consumer, std::vector<std::
   co_return Result<>();
 }
 
+Task<Result<>> commit_first_positions(client::Consumer& consumer) {
+  client::CommittedOffsets positions;
+  client::Partitions partitions;
+  for (const TopicPartition& partition : consumer.assignment()) {
+    const std::optional<Offset> position = consumer.position(partition);
+    if (!position) continue;
+    positions[partition] = {*position, no_epoch, ""};
+    partitions.push_back(partition);
+  }
+  if (partitions.empty() || !consumer.settled()) co_return Result<>();
+  CO_TRY(const auto committed, co_await consumer.committed(std::move(partitions)));
+  for (const auto& [partition, one] : committed) {
+    if (one.offset != no_offset) positions.erase(partition);
+  }
+  if (positions.empty()) co_return Result<>();
+  const Result<> done = co_await consumer.commit(std::move(positions));
+  // Members that stop together cause a rebalance.
+  co_return code_of(done) == ErrorCode::rebalance_in_progress ? Result<>() : done;
+}
+
 Task<> commit_past_markers(client::Consumer& consumer, std::map<TopicPartition, Offset> ends) {
   client::Partitions partitions;
   for (const auto& [partition, end] : ends) partitions.push_back(partition);

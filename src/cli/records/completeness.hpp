@@ -46,6 +46,10 @@ runtime::Task<Result<bool>> has_read_everything(client::Consumer& consumer);
 /// ends. Fails if this member has none, because those members may have been killed.
 runtime::Task<Result<>> check_other_members(client::Consumer& consumer,
                                             std::vector<std::string> topics);
+/// Commits the position of each partition that has no offset yet. A group that begins at the end
+/// would otherwise skip what arrives before its next run. REQUIRES: all polled records were
+/// printed.
+runtime::Task<Result<>> commit_first_positions(client::Consumer& consumer);
 /// Commits past the transaction markers that follow a group's last record, so that no lag remains.
 /// REQUIRES: every record before `ends` was printed.
 runtime::Task<> commit_past_markers(client::Consumer& consumer,

@@ -113,7 +113,7 @@ class Consuming {
   Task<Result<>> stay_in_group(Printing& printing);
   void take_up(const Printing& printing);
   Task<Result<>> commit_printed(client::CommittedOffsets offsets);
-  bool may_come_later(const Result<>& committed) const;
+  bool may_come_later(const Result<>& committed);
 
   Session& session_;
   Globals globals_;
@@ -130,8 +130,9 @@ class Consuming {
   bool unread_ = false;         // nobody reads the output any more
   bool owes_commit_ = false;    // of what has been printed
   Places uncommitted_;          // behind that
-  Instant joins_by_;            // else it is said
-  Instant quiet_since_;         // no record has come since
+  Instant commits_fail_since_ = Instant::max();
+  Instant joins_by_;     // else it is said
+  Instant quiet_since_;  // no record has come since
   std::string doing_ = "consume";
   std::uint64_t printed_ = 0;
   runtime::TaskGroup tasks_;
@@ -139,7 +140,8 @@ class Consuming {
 
 Task<int> Consuming::run() {
   tasks_.spawn(wake_on_stop());
-  tasks_.spawn(wake_when_unread());
+  // The remaining partitions may be empty, so only a failed write cuts such a read short.
+  if (!must_reach_end() || !arguments_.exit_at_end) tasks_.spawn(wake_when_unread());
   tasks_.spawn(warn_of_unreachable_brokers(session_, globals_, consumer_.cluster()));
   auto result = co_await begin();
   if (result) result = co_await loop();
@@ -155,6 +157,10 @@ Task<int> Consuming::run() {
   if (result) co_await conclude_at_end();
   if (result && must_reach_end() && !is_cut_short && grouped() && wants_more())
     result = co_await check_other_members(consumer_, arguments_.topics);
+  const bool has_written_all = !has_lost_text_ && !unread_ && !owes_commit_;
+  if (result && has_written_all && plan_.commit != CommitWhen::never &&
+      plan_.options.offset_reset == client::OffsetReset::latest)
+    result = co_await commit_first_positions(consumer_);
   const auto closed = co_await consumer_.close();
   tasks_.cancel();
   co_await tasks_.join();
@@ -451,7 +457,11 @@ void Consuming::take_up(const Printing& printing) {
 }
 
 /// Whoever follows goes on without a coordinator until there is one again.
-bool Consuming::may_come_later(const Result<>& committed) const {
+bool Consuming::may_come_later(const Result<>& committed) {
+  const Instant now = session_.shard.clock().now();
+  commits_fail_since_ = committed ? Instant::max() : std::min(commits_fail_since_, now);
+  const Duration limit = consumer_.cluster().options().api_timeout + usual_session_timeout;
+  if (!committed && must_reach_end() && now - commits_fail_since_ >= limit) return false;
   const auto code = code_of(committed);
   const bool passes = is_retriable(code) || code == ErrorCode::broker_not_available;
   const bool follows = !arguments_.exit_at_end && !asked_to_end() && wants_more();

@@ -145,7 +145,7 @@ void declare_share_options(CLI::App& command, ConsumeArguments& arguments) {
   command
       .add_option("--ack", arguments.acknowledge,
                   "How to acknowledge each printed record with --share: accept it, release it for "
-                  "another delivery, or reject it")
+                  "another delivery (which counts towards the group's limit), or reject it")
       ->check(CLI::IsMember({"accept", "release", "reject"}))
       ->needs(share)
       ->capture_default_str();

@@ -64,6 +64,7 @@ class ShareConsuming {
       co_return report_unfinished_read(session_, globals);
     if (!result)
       co_return report(globals, "consume in share group " + arguments_.share, result.error());
+    if (closed && has_lost_acknowledgements_ && arguments_.has_end()) co_return 1;
     co_return closed ? 0 : report(globals, "acknowledge the printed records", closed.error());
   }
 
@@ -113,6 +114,7 @@ class ShareConsuming {
   Task<Result<>> loop() {
     runtime::Clock& clock = session_.shard.clock();
     Instant quiet_since = clock.now(), responded = quiet_since;
+    const Instant joins_by = clock.now() + client_options_.api_timeout + usual_session_timeout;
     bool has_fetched = false;
     while (wants_more() && !has_been_idle_) {
       CO_TRY(const auto polled, co_await consumer_.poll(std::chrono::milliseconds(200)));
@@ -127,6 +129,7 @@ class ShareConsuming {
       const bool is_idle = plan_.idle_limit && clock.now() - quiet_since >= *plan_.idle_limit;
       const bool is_overdue = clock.now() - responded >= client_options_.api_timeout;
       if (!is_idle && !(is_overdue && arguments_.has_end())) continue;
+      if (!has_fetched && clock.now() >= joins_by) co_return cannot_join();
       CO_TRY(co_await check_brokers());
       responded = clock.now();
       has_been_idle_ = is_idle;
@@ -168,6 +171,7 @@ class ShareConsuming {
     }
     if (!wants_more()) co_return Result<>{};  // close() sends them and reports a failure
     if (const auto committed = co_await consumer_.commit(); !committed) {
+      has_lost_acknowledgements_ = true;
       fmt::print(stderr, "cairn: printed records may be delivered again: {}\n",
                  committed.error().message());
     }
@@ -201,7 +205,7 @@ class ShareConsuming {
   const client::ClientOptions& client_options_;
   client::ShareConsumer consumer_;
   std::uint64_t printed_ = 0, written_ = 0;
-  bool is_unread_ = false, has_been_idle_ = false;
+  bool is_unread_ = false, has_been_idle_ = false, has_lost_acknowledgements_ = false;
   const char* lost_output_ = nullptr;
   runtime::TaskGroup tasks_;
 };

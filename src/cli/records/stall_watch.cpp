@@ -14,6 +14,12 @@ using runtime::Task;
 void StallWatch::note_progress() {
   progressed_ = consumer_.cluster().now();
   has_unread_records_ = false;
+  joining_since_.reset();
+}
+
+std::unexpected<Error> cannot_join() {
+  return fail(ErrorCode::request_timed_out,
+              "the group has assigned no partitions in time; raise --timeout to wait longer");
 }
 
 Task<Result<>> StallWatch::check(bool is_behind) {
@@ -25,7 +31,10 @@ Task<Result<>> StallWatch::check(bool is_behind) {
   }
   const Duration timeout = cluster.options().api_timeout;
   if (cluster.now() - progressed_ < timeout) co_return Result<>();
+  if (consumer_.settled()) joining_since_.reset();
   if (!consumer_.settled()) {
+    joining_since_ = joining_since_.value_or(cluster.now());
+    if (cluster.now() - *joining_since_ >= usual_session_timeout) co_return cannot_join();
     CO_TRY(co_await check_coordinator(cluster, group_));
   } else if (positions_.empty()) {
     CO_TRY(co_await cluster.refresh(cluster.api_deadline()));

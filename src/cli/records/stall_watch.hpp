@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Ends a read that has an end once it makes no progress for --timeout, because consumers retry for
-// ever. Waiting for new records, or for the other members of a group, is no stall while the
-// cluster responds. Owner: the command.
+// ever. Waiting for new records is no stall while the cluster responds. Owner: the command.
 #pragma once
 
 #include <cairn/client/consumer.hpp>
 
 namespace cairn::cli {
+
+/// A rebalance may wait this much longer, until the session of a killed member expires.
+inline constexpr Duration usual_session_timeout = std::chrono::seconds(45);
+
+/// The failure of a member that got no assignment in that time.
+std::unexpected<Error> cannot_join();
 
 class StallWatch {
  public:
@@ -25,6 +30,7 @@ class StallWatch {
   client::Consumer& consumer_;
   std::string group_;
   Instant progressed_;
+  std::optional<Instant> joining_since_;
   std::map<TopicPartition, std::optional<Offset>> positions_;  // at the last empty poll
   bool has_unread_records_ = false;                            // at the last check
 };

@@ -101,7 +101,8 @@ void report_crash(int number, siginfo_t* origin, void* context) {
   ::signal(SIGALRM, [](int) { end_by_signal(first_fatal_signal); });
   unblock_signal(SIGALRM);
   ::alarm(2);
-  drain_logs(std::chrono::milliseconds(300));
+  if (const std::uint64_t left = drain_logs(std::chrono::milliseconds(300)); left > 0)
+    print_line("\nup to {} of the last log lines are missing, because the log is slow\n", left);
   std::array<char, 16> thread{};
   ::prctl(PR_GET_NAME, thread.data());
   if (crash_cause[0] != 0) print_line("{}\n", crash_cause.data());

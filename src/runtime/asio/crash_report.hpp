@@ -26,7 +26,8 @@ class SignalStack {
   void* memory_ = nullptr;  // null if the thread had one, as under a sanitizer
 };
 
-/// Waits for the log and the audit log, each at most so long. Safe in a signal handler.
-void drain_logs(Duration timeout);
+/// Waits for the log and the audit log, each at most so long. Returns the number of lines that are
+/// still queued. Safe in a signal handler.
+std::uint64_t drain_logs(Duration timeout);
 
 }  // namespace cairn::runtime::asio

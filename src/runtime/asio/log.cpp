@@ -177,10 +177,14 @@ std::expected<void, std::string> audit_to(const std::string& file) {
   return {};
 }
 
-void drain_logs(Duration timeout) {
+std::uint64_t drain_logs(Duration timeout) {
+  std::uint64_t left = 0;
   for (const LineQueue* queue : {audit_queue.load(), log_queue.load()}) {
-    if (queue != nullptr) queue->drain(timeout);
+    if (queue == nullptr) continue;
+    queue->drain(timeout);
+    left += queue->unfinished();
   }
+  return left;
 }
 
 void flush_logs() {

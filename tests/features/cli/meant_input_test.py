@@ -139,6 +139,14 @@ def test_a_member_that_gets_no_partition_has_not_read_the_topic(cli):
     assert done.stdout.endswith("b\n") or (done.returncode == 1 and "with unread records" in done.stderr), done
 
 
+def test_a_group_that_begins_at_the_end_misses_nothing_between_two_runs(cli):
+    member = ("consume", "quiet", "--group", "late", "--offset", "end", "--exit")
+    cli("produce", "quiet", stdin="before\n")
+    assert cli(*member) == ""
+    cli("produce", "quiet", stdin="between\n")
+    assert cli(*member) == "between\n"
+
+
 def test_a_null_value_of_an_empty_key_is_rejected(node):
     entry = wire.string("") + b"\xff\xff"
     with contextlib.closing(wire.Client(node.bootstrap)) as client:

@@ -216,6 +216,30 @@ TEST(Consume, fails_at_its_end_if_its_offsets_could_not_be_committed) {
   at_desk(1, never_committed);
 }
 
+Task<> never_joined(Desk& desk) {
+  desk.stage.cluster.script = [](const Asked& asked) -> std::optional<Reply> {
+    if (asked.key != ApiKey::join_group) return std::nullopt;
+    protocol::JoinGroupResponse response;
+    response.error_code = ErrorCode::coordinator_not_available;
+    return answer(response, asked.version);
+  };
+  EXPECT_EQ(co_await desk.run(in_group("--exit")), 1);
+  EXPECT_NE(desk.errors.find("assigned no partitions"), std::string::npos) << desk.errors;
+}
+TEST(Consume, with_an_end_fails_if_its_coordinator_responds_but_assigns_nothing) {
+  at_desk(1, never_joined);
+}
+
+Task<> idle_without_commits(Desk& desk) {
+  desk.stage.cluster.script = [](const Asked& asked) -> std::optional<Reply> {
+    if (asked.key != ApiKey::offset_commit) return std::nullopt;
+    return refuse_commit(asked, ErrorCode::coordinator_not_available);
+  };
+  desk.stage.group.put(0, 3);
+  EXPECT_EQ(co_await desk.run(in_group("--idle 5")), 1);
+}
+TEST(Consume, with_an_end_fails_if_its_commits_keep_failing) { at_desk(1, idle_without_commits); }
+
 Task<> grown_topic(Desk& desk) {
   int code = -1;
   desk.stage.group.put(0, 1);
