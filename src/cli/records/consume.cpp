@@ -377,7 +377,7 @@ void Consuming::go_to(const Places& places) {
   for (const auto& partition : consumer_.paused()) consumer_.resume(partition);
 }
 
-/// Notes in unread_ that nobody reads on, which ends the command.
+/// Notes in unread_ that the output is closed, which ends the command.
 Task<Result<>> Consuming::write_out(Printing& printing) {
   if (text_.empty()) co_return Result<>{};
   auto& clock = session_.shard.clock();
