@@ -140,12 +140,27 @@ class CleanupRules {
       note(fmt::format("retention by time is delayed: broker {} {}", id,
                        describe_ignored_step(step)));
     }
-    if (!stepped_.empty()) return;
+    if (!stepped_.empty() || explain_backlogs()) return;
     note("retention next deletes " + next_deletion());
     for (const Cleanup* log : logs_) {
       examine_remote(*log);
       if (!log->is_tiered) examine_kept(*log);
     }
+  }
+
+  /// Whether retention may be waiting for the log cleaner.
+  bool explain_backlogs() {
+    std::vector<TopicPartition> waiting;
+    for (const Cleanup* log : logs_) {
+      if (log->has_backlog && log->compacts && log->has_cleaner) waiting.push_back(log->partition);
+    }
+    if (waiting.empty()) return false;
+    note(fmt::format(
+        "retention of {} waits for any due compaction of restored or copied records, at most until "
+        "the later records alone reach a limit; log.cleaner.threads and "
+        "log.cleaner.io.max.bytes.per.second set the cleaner's speed",
+        partition_names(waiting)));
+    return waiting.size() == logs_.size();
   }
 
   std::string next_deletion() const {

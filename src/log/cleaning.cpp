@@ -65,12 +65,13 @@ double CleaningRange::dirty_ratio() const {
 
 bool CleaningRange::is_due(const CleaningPolicy& policy) const {
   if (!policy.compact || cleanable_bytes == 0) return false;
-  if (has_backlog && is_oversized && policy.min_dirty_ratio < 1 && !MUTANT("RST10")) return true;
+  if (has_backlog() && is_oversized && policy.min_dirty_ratio < 1 && !MUTANT("RST10")) return true;
   return overdue_ms > 0 || dirty_ratio() > policy.min_dirty_ratio;
 }
 
-bool CleaningRange::precedes_retention(const CleaningPolicy& policy) const {
-  return has_backlog && is_due(policy) && !MUTANT("RST1");
+bool CleaningRange::precedes_retention(const CleaningPolicy& policy, Offset expired_end) const {
+  if (expired_end >= backlog_end && !MUTANT("RST13")) return false;
+  return has_backlog() && is_due(policy) && !MUTANT("RST1");
 }
 
 CleaningRange cleaning_range(const CleaningInput& log, const CleaningPolicy& policy,
@@ -87,7 +88,7 @@ CleaningRange cleaning_range(const CleaningInput& log, const CleaningPolicy& pol
   }
   if (range.first_dirty >= range.first_uncleanable) range.cleanable_bytes = 0;
   range.overdue_ms = overdue(log.segments.first(end).subspan(dirty), policy, now_ms);
-  range.has_backlog = range.first_dirty < log.backlog_end;
+  range.backlog_end = std::min(log.backlog_end, log.log_end);
   std::int64_t size = 0;
   for (const CleanableSegment& segment : log.segments) size += segment.size;
   range.is_oversized = log.retention_bytes >= 0 && size > log.retention_bytes;

@@ -105,7 +105,7 @@ void fields(Is<Cleanup> auto& one, auto& field) {
   field("oldest_largest_timestamp", one.oldest_largest_timestamp);
   field("active_size", one.active_size)("active_first_timestamp", one.active_first_timestamp);
   field("clean_bytes", one.clean_bytes)("dirty_bytes", one.dirty_bytes);
-  field("oldest_remote_timestamp", one.oldest_remote_timestamp);
+  field("oldest_remote_timestamp", one.oldest_remote_timestamp)("has_backlog", one.has_backlog);
 }
 void fields(Is<SkippedLog> auto& one, auto& field) {
   fields(one.partition, field);

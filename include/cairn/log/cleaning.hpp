@@ -41,9 +41,7 @@ struct CleaningInput {
   std::span<const CleanableSegment> segments;  // in order; the last is the active one
   std::optional<Offset> checkpoint;            // where the last cleaning ended
   Offset log_start, log_end, high_watermark, flushed, last_stable;
-  /// The records below it arrived in bulk, from a restore or a leader, or before the log was
-  /// opened.
-  Offset backlog_end = no_offset;
+  Offset backlog_end = no_offset;     // see Backlog
   std::int64_t retention_bytes = -1;  // negative if retention deletes nothing by size
 };
 
@@ -54,15 +52,16 @@ struct CleaningRange {
   std::int64_t cleanable_bytes = 0;  // from first_dirty to first_uncleanable, whole segments
   std::int64_t overdue_ms = 0;       // how long max.compaction.lag.ms has been exceeded
   bool checkpoint_void = false;      // it lay outside the log: all of it counts as dirty
-  bool has_backlog = false;          // first_dirty is below backlog_end
+  Offset backlog_end = no_offset;    // at most the log end
   bool is_oversized = false;         // the log exceeds retention.bytes
 
   double dirty_ratio() const;
   bool is_due(const CleaningPolicy& policy) const;
-  /// Whether retention must wait for this cleaning. A backlog can have overwritten records that its
-  /// origin has removed, so its size and the ages of its segments would cost live keys. Later
-  /// records cause no wait, so a slow cleaner cannot suspend retention for ever.
-  bool precedes_retention(const CleaningPolicy& policy) const;
+  bool has_backlog() const { return first_dirty < backlog_end; }
+  /// Whether retention, which would delete the records below `expired_end`, must wait for this
+  /// cleaning. It does not wait if the whole backlog is expired: the later records alone then cause
+  /// the deletion. A slow cleaner therefore costs no more space than the backlog has.
+  bool precedes_retention(const CleaningPolicy& policy, Offset expired_end) const;
 };
 
 CleaningRange cleaning_range(const CleaningInput& log, const CleaningPolicy& policy,

@@ -22,6 +22,7 @@ struct Cleanup {
 
   // The settings in force. With tiered storage, the retention limits are the local ones.
   bool deletes = false, compacts = false, is_tiered = false, has_cleaner = true;
+  bool has_backlog = false;  // not compacted yet; see log::Backlog
   std::int64_t retention_ms = -1, retention_bytes = -1, check_interval_ms = 0;
   std::int64_t segment_ms = 0, segment_bytes = 0, min_compaction_lag_ms = 0;
   double min_dirty_ratio = 0;

@@ -71,7 +71,7 @@ struct CleaningReport {
 runtime::Task<Result<log::CleaningRange>> cleaning_range_of(std::shared_ptr<PartitionLog> log);
 
 /// Whether retention must wait for a cleaning: see log::CleaningRange::precedes_retention().
-runtime::Task<Result<bool>> awaits_cleaning(const PartitionLog& log);
+runtime::Task<Result<bool>> awaits_cleaning(const PartitionLog& log, Offset expired_end);
 
 /// One cleaning of one log, due or not. Fails with is_cleaning_interrupted when the log changed
 /// under it (truncation, retention, removal) or the task was cancelled, with is_no_space, with

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include <cairn/log/backlog.hpp>
 #include <cairn/status/cleanup.hpp>
 #include <cairn/storage/environment.hpp>
 #include <cairn/storage/log_damage.hpp>
@@ -75,9 +76,11 @@ class LogFiles {
   /// that supplied the batches. It is not stored, so it begins at the end of the opened log.
   Offset removal_bound() const { return removal_bound_; }
   void raise_removal_bound(Offset to) { removal_bound_ = std::max(removal_bound_, to); }
-  /// See log::CleaningInput. It is not stored either.
-  Offset backlog_end() const { return backlog_end_; }
-  void raise_backlog_end(Offset to) { backlog_end_ = std::max(backlog_end_, to); }
+  log::Backlog& backlog() { return backlog_; }
+  const log::Backlog& backlog() const { return backlog_; }
+  bool has_dirty_backlog() const {
+    return std::max(first_base(), clean_point_.value_or(no_offset)) < backlog_.end();
+  }
   /// For retention and the cleaner to write to. Most logs never have one, so it is created on use.
   status::LastCleanups& last_cleanups() const;
   /// Without the partition, and without the settings of the broker.
@@ -145,7 +148,8 @@ class LogFiles {
   ProducerSnapshots snapshots_;
   mutable PositionCache positions_;  // where recent reads ended
   std::optional<Offset> clean_point_;
-  Offset removal_bound_{0}, backlog_end_{0};
+  Offset removal_bound_{0};
+  log::Backlog backlog_;
   mutable std::unique_ptr<status::LastCleanups> last_cleanups_;
   LogDamage damage_;
   RemoteExtent remote_;

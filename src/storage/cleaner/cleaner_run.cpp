@@ -46,13 +46,13 @@ runtime::Task<Result<log::CleaningRange>> cleaning_range_of(std::shared_ptr<Part
   co_return CleaningRun::failed(*log, range.error());
 }
 
-runtime::Task<Result<bool>> awaits_cleaning(const PartitionLog& log) {
+runtime::Task<Result<bool>> awaits_cleaning(const PartitionLog& log, Offset expired_end) {
   const log::CleaningPolicy policy = log.options().cleaning;
   const auto& has_cleaner = log.environment().has_cleaner;
-  if (!policy.compact || !log.options().deletes_by_policy || !has_cleaner || !has_cleaner(log))
+  if (!policy.compact || !log.files().has_dirty_backlog() || !has_cleaner || !has_cleaner(log))
     co_return false;
   CO_TRY(const auto range, co_await CleaningRun::range_of(log, CleaningRun::Moment::settled));
-  co_return range.precedes_retention(policy);
+  co_return range.precedes_retention(policy, expired_end);
 }
 
 runtime::Task<Result<CleaningReport>> clean_log(Environment& environment,
@@ -106,7 +106,7 @@ runtime::Task<Result<log::CleaningRange>> CleaningRun::range_of(const PartitionL
       .high_watermark = committed,
       .flushed = moment == Moment::now ? log.flushed() : log.log_end(),
       .last_stable = unstable.value_or(committed),
-      .backlog_end = log.files().backlog_end(),
+      .backlog_end = log.files().backlog().end(),
       .retention_bytes = options.deletes_by_policy ? options.retention.retention_bytes : -1};
   co_return log::cleaning_range(input, policy, log.environment().retention_time_ms());
 }

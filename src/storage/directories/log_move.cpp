@@ -196,6 +196,8 @@ runtime::Task<Result<>> LogMove::make_whole() {
   } while (!caught_up());
   CO_TRY(co_await copy_->become_copy_of(*log_));
   CO_TRY(co_await copy_kept_files(is_kept_file));  // discarded ones need the loss marker first
+  CO_TRY(
+      co_await copy_kept_files([](std::string_view name) { return name == log::backlog_marker; }));
   PartitionLog::Tiers(*copy_).set_extent(log_->files().remote());
   co_return Result<>();
 }

@@ -9,6 +9,7 @@
 #include <cairn/log/import.hpp>
 #include <cairn/record/legacy.hpp>
 
+#include "backlog_marker.hpp"
 #include "log_allocation.hpp"
 #include "pending_append.hpp"
 #include "produced_batch.hpp"
@@ -43,6 +44,17 @@ runtime::Task<Result<>> remember_gaps(LogFiles& files, DirectoryHealth& health) 
   co_return Result<>();
 }
 
+/// A replica that missed an import, or is added right after it, copies records that its leader has
+/// not compacted yet.
+void note_replicated(const PartitionLog& log, log::Backlog& backlog, Offset committed) {
+  const LogOptions& options = log.options();
+  if (!options.rules.compacted) return;
+  const bool is_first_copy = options.deletes_by_policy && committed > log.log_end() &&
+                             log.log_start() == log.log_end() && !MUTANT("RST11");
+  if (options.is_importing || is_first_copy) backlog.open();
+  if (!options.is_importing) backlog.close(std::max(committed, log.log_end()));
+}
+
 log::ActiveSegment roll_state_of(const Segment& segment) {
   return {.base_offset = segment.base_offset,
           .size = static_cast<std::int64_t>(segment.size),
@@ -58,6 +70,7 @@ log::ActiveSegment roll_state_of(const Segment& segment) {
 runtime::Task<Result<Appended>> PartitionLog::append_as_leader(LeaderAppend append) {
   CO_TRY(usable());
   if (append.is_import) co_return co_await PendingAppend::import_into(*this, append);
+  if (!options().is_importing) files_.backlog().close(log_end_);
   PendingAppend pending(append);
   if (append.admission.origin == record::Origin::client) {
     record::ProduceRules rules = options().rules;
@@ -106,8 +119,19 @@ runtime::Task<Result<Appended>> PartitionLog::PendingAppend::import_into(Partiti
     CO_TRY(appended, co_await log.enqueue(part));
     rest = rest.subspan(size);
   }
-  log.files_.raise_backlog_end(log.log_end_);
+  if (log.options().rules.compacted) log.files_.backlog().open();
+  CO_TRY(co_await save_new_backlog(log));
   co_return appended;
+}
+
+runtime::Task<Result<>> PartitionLog::PendingAppend::save_new_backlog(PartitionLog& log) {
+  if (!log.files_.backlog().exists() || log.files_.backlog().is_saved) co_return Result<>();
+  const auto turn = co_await log.writer_.begin();
+  CO_TRY(log.usable());
+  if (!log.on_disk_) co_return Result<>();
+  const Result<> saved = co_await save_backlog(log.environment_.disk, log.files_);
+  if (!saved) co_return log.poison(saved.error(), "saving the backlog marker");
+  co_return Result<>();
 }
 
 runtime::Task<std::vector<Result<Appended>>> PartitionLog::append_together(
@@ -161,9 +185,11 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batch
   if (has_gap && !options().cleaning.compact && !clean_point()) {
     CO_TRY(co_await remember_gaps(files_, *health_));
   }
-  if (committed > log_end_ && !MUTANT("RST11")) files_.raise_backlog_end(committed);
-  if (options().is_importing) files_.raise_backlog_end(next);
+  note_replicated(*this, files_.backlog(), committed);
   Result<Appended> appended = co_await enqueue(pending);
+  if (appended && files_.backlog().exists()) {
+    CO_TRY(co_await PendingAppend::save_new_backlog(*this));
+  }
   if (!appended || end == batches.size()) co_return appended;
   co_return co_await append_as_follower(batches.subspan(end));
 }

@@ -39,6 +39,7 @@ status::Cleanup LogFiles::describe_cleanup() const {
     (is_clean ? cleanup.clean_bytes : cleanup.dirty_bytes) +=
         static_cast<std::int64_t>(segments_[i]->size);
   }
+  cleanup.has_backlog = has_dirty_backlog() && cleanup.dirty_bytes > 0;
   cleanup.size = cleanup.clean_bytes + cleanup.dirty_bytes + cleanup.active_size;
   return cleanup;
 }

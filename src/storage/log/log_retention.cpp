@@ -2,6 +2,7 @@
 // The operations that shorten a log from its start: advancing the log start offset, and retention.
 // Each holds the writer's turn from its first read to its last write (L32).
 #include <algorithm>
+#include <utility>
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
@@ -9,6 +10,7 @@
 #include <cairn/storage/log_tiers.hpp>
 #include <cairn/storage/partition_log.hpp>
 
+#include "backlog_marker.hpp"
 #include "current_settings.hpp"
 #include "segment.hpp"
 #include "segment_ends.hpp"
@@ -32,6 +34,7 @@ class PartitionLog::Retention {
   static runtime::Task<Result<std::size_t>> run_checked(PartitionLog& log);
 
  private:
+  runtime::Task<Result<log::Retention>> due_beside_backlog();
   runtime::Task<Result<std::size_t>> retire_segments();
   std::size_t deletable(std::size_t expired) const;
   runtime::Task<Result<std::size_t>> delete_oldest(std::size_t count, log::RetentionReason reason);
@@ -87,9 +90,13 @@ log::RetentionLimits retention_limits_of(const LogOptions& options) {
   return {tiering.local_retention_ms, tiering.local_retention_bytes};
 }
 
-runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log) {
+/// What lies below the log start expires in either case.
+enum class Limits : std::uint8_t { applied, suspended };
+
+runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log,
+                                                        Limits use = Limits::applied) {
   constexpr std::int64_t unread = INT64_MAX;
-  CO_TRY(const bool waits, co_await awaits_cleaning(log));
+  const bool waits = use == Limits::suspended;
   const config::TopicTiering tiering = log.options().tiering;
   const log::RetentionLimits limits = retention_limits_of(log.options());
   const std::int64_t now_ms = log.environment().retention_time_ms();
@@ -197,8 +204,23 @@ runtime::Task<Result<std::size_t>> PartitionLog::Retention::run_checked(Partitio
   }
 }
 
+runtime::Task<Result<log::Retention>> PartitionLog::Retention::due_beside_backlog() {
+  if (log_.on_disk_) {
+    CO_TRY(co_await settle_backlog(log_.environment_.disk, log_.files_));
+  }
+  CO_TRY(const log::Retention retention, co_await due_for_retention(log_));
+  if (retention.log_start <= log_.log_start_) co_return retention;
+  CO_TRY(const bool waits, co_await awaits_cleaning(log_, retention.log_start));
+  if (!waits) co_return retention;
+  if (!std::exchange(log_.files_.backlog().is_announced, true)) {
+    logging::info("retention waits for the compaction of restored or copied records: partition={}",
+                  log_.partition_);
+  }
+  co_return co_await due_for_retention(log_, Limits::suspended);
+}
+
 runtime::Task<Result<std::size_t>> PartitionLog::Retention::retire_segments() {
-  CO_TRY(log::Retention retention, co_await due_for_retention(log_));
+  CO_TRY(log::Retention retention, co_await due_beside_backlog());
   // A local limit deletes only segments whose remote copies are verified.
   if (!is_local_ && retention.log_start > log_.log_start()) {
     LogFiles::Segments unchecked = unchecked_segments(log_, retention);

@@ -45,7 +45,6 @@ PartitionLog::PartitionLog(Environment& environment, DirectoryHealth& health,
       settlement_(state.settlement),
       durable_(state.durable) {
   if (!MUTANT("K6")) files_.raise_removal_bound(log_end_);
-  files_.raise_backlog_end(log_end_);
 }
 
 PartitionLog::~PartitionLog() = default;

@@ -78,7 +78,8 @@ void PartitionCheck::sort_names() {
       if (snapshot) report.snapshot_end = std::max(report.snapshot_end, snapshot->end_offset);
       const bool known = name == log::file_names::leader_epochs ||
                          name == log::file_names::partition_metadata || name == "quorum-state" ||
-                         name == log::segment_list_name || name == saved_start_name || snapshot;
+                         name == log::segment_list_name || name == saved_start_name ||
+                         name == log::backlog_marker || snapshot;
       if (name.ends_with(unfinished_suffix)) {
         say(name, Severity::note, "is left over from an interrupted run");
       } else if (parse_loss_marker(name)) {

@@ -77,6 +77,8 @@ runtime::Task<Result<LogState>> LogRecovery::run() {
   CO_TRY(co_await read_partition_metadata());
   CO_TRY(co_await finish_discard(environment_.disk, files_.directory(), names_));
   read_loss_marker(names_, files_.damage());
+  files_.backlog().is_saved = names_.contains(log::backlog_marker);
+  if (files_.backlog().is_saved) files_.backlog().open();
   CO_TRY(const auto saved, co_await read_epoch_checkpoint(environment_.disk, files_, names_));
   if (saved) epochs_ = saved_epochs_ = *saved;
   CO_TRY(co_await read_segments());

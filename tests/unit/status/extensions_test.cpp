@@ -246,7 +246,7 @@ TEST(Extensions, status_items_of_cleanups_are_json) {
               R"("min_dirty_ratio":14.5,"size":15,"segments":16,"oldest_size":17,)"
               R"("oldest_first_timestamp":18,"oldest_largest_timestamp":19,"active_size":20,)"
               R"("active_first_timestamp":21,"clean_bytes":22,"dirty_bytes":23,)"
-              R"("oldest_remote_timestamp":24})");
+              R"("oldest_remote_timestamp":24,"has_backlog":false})");
 }
 
 TEST(Extensions, status_items_of_groups_are_json) {

@@ -1,36 +1,66 @@
 // SPDX-License-Identifier: Apache-2.0
 // Retention of a compacted log waits for the cleaner only while records that arrived in bulk are
-// dirty.
+// dirty, and only while it would keep some of them.
 #include "cleaner_stage.hpp"
 
 namespace cairn::storage::testing::backlog_test {
 
+/// Each segment has one record, and retention.bytes is the size of two.
 class Backlog : public ::testing::Test {
  protected:
   void SetUp() override {
-    stage.options.cleaning.compact = true;
-    stage.options.retention = {.retention_ms = -1, .retention_bytes = 0};
+    stage.options.cleaning.compact = stage.options.rules.compacted = true;
+    const auto segment_size = std::ssize(keyed_batch({{"a", "1"}}));
+    stage.options.retention = {.retention_ms = -1, .retention_bytes = 2 * segment_size};
+    start();
+  }
+  void start() {
     stage.environment().has_cleaner = [this](const PartitionLog&) { return has_cleaner; };
     ASSERT_TRUE(stage.open());
+    stage.log()->set_high_watermark(stage.log()->log_end());
+  }
+  void crash() {
+    ASSERT_TRUE(stage.run(stage.log()->flush()));
+    stage.crash();
+    stage.boot();
+    start();
   }
 
-  void add_segment(std::string_view key) {
-    ASSERT_TRUE(stage.run(append_keyed(stage.log(), keyed_batch({{key, "1"}}))));
-    roll();
+  void produce(std::string_view keys) {
+    for (const char& key : keys) {
+      ASSERT_TRUE(stage.run(append_keyed(stage.log(), keyed_batch({{{&key, 1}, "1"}}))));
+      roll();
+    }
   }
-  void replicate_segment(Offset committed) {
+  void replicate(std::string_view keys, Offset committed) {
+    for (const char& key : keys) {
+      const Bytes batch = batch_at_end({&key, 1});
+      ASSERT_TRUE(stage.run(stage.log()->append_as_follower(batch, committed)));
+      roll();
+    }
+  }
+  void restore(std::string_view keys) {
+    set_importing(true);
+    for (const char& key : keys) {
+      Bytes batch = batch_at_end({&key, 1});
+      const LeaderAppend append{.batches = batch, .leader_epoch = Epoch(1), .is_import = true};
+      ASSERT_TRUE(stage.run(stage.log()->append_as_leader(append)));
+      roll();
+    }
+    set_importing(false);
+  }
+  Bytes batch_at_end(std::string_view key) {
     record::BatchBuilder builder({.base_offset = stage.log()->log_end(), .leader_epoch = Epoch(1)});
-    builder.append(1'000, as_bytes("a"), as_bytes("1"));
-    const Bytes batch = builder.build();
-    ASSERT_TRUE(stage.run(stage.log()->append_as_follower(batch, committed)));
-    roll();
+    builder.append(1'000, as_bytes(key), as_bytes("1"));
+    return builder.build();
+  }
+  void set_importing(bool is_importing) {
+    stage.options.is_importing = is_importing;
+    stage.options.cleaning.compact = stage.options.deletes_by_policy = !is_importing;
+    stage.log()->configure(stage.options);
   }
   void roll() {
     ASSERT_TRUE(stage.run(stage.log()->roll()));
-    stage.log()->set_high_watermark(stage.log()->log_end());
-  }
-  void reopen() {
-    stage.reopen();
     stage.log()->set_high_watermark(stage.log()->log_end());
   }
   void clean() {
@@ -43,54 +73,87 @@ class Backlog : public ::testing::Test {
   bool has_cleaner = true;
 };
 
-TEST_F(Backlog, has_no_records_of_producers) {
-  add_segment("a");
+TEST_F(Backlog, has_no_records_of_producers_even_after_a_restart) {
+  produce("aaa");
+  crash();
   EXPECT_TRUE(retention_deletes());
 }
 
-TEST_F(Backlog, is_compacted_before_retention_applies_after_a_restart_RST1) {
-  add_segment("a");
-  reopen();
+TEST_F(Backlog, is_compacted_before_retention_applies_RST1) {
+  restore("baaa");
+  EXPECT_FALSE(retention_deletes());
+  EXPECT_TRUE(stage.log()->files().describe_cleanup().has_backlog);
+  crash();
+  produce("a");
   EXPECT_FALSE(retention_deletes());
   clean();
-  add_segment("a");
-  add_segment("a");
+  EXPECT_FALSE(retention_deletes());
+  EXPECT_FALSE(stage.exists("cairn-backlog"));
+  produce("aa");
   EXPECT_TRUE(retention_deletes());
 }
 
 TEST_F(Backlog, is_compacted_to_its_end_if_one_pass_was_not_enough_RST10) {
-  for (const char* key : {"a", "b", "c", "d"}) add_segment(key);
-  reopen();
+  restore("abcd");
+  crash();
   stage.log()->set_clean_point(Offset(3));
   EXPECT_FALSE(retention_deletes());
   EXPECT_TRUE(stage.run(cleaning_range_of(stage.log())).value().is_due(stage.options.cleaning));
   clean();
+  produce("ef");
   EXPECT_TRUE(retention_deletes());
 }
 
-TEST_F(Backlog, has_the_records_with_which_a_follower_catches_up_RST11) {
-  replicate_segment(Offset(0));
-  EXPECT_TRUE(retention_deletes());
-  replicate_segment(Offset(3));
+TEST_F(Backlog, is_deleted_once_later_records_fill_the_limit_RST13) {
+  restore("aaaa");
+  produce("b");
   EXPECT_FALSE(retention_deletes());
-  clean();
-  replicate_segment(Offset(3));
-  EXPECT_FALSE(retention_deletes());
-  clean();
+  produce("c");
   EXPECT_TRUE(retention_deletes());
+  EXPECT_EQ(stage.log()->log_start(), Offset(4));
+  produce("d");
+  EXPECT_TRUE(retention_deletes());
+  EXPECT_FALSE(stage.exists("cairn-backlog"));
+}
+
+TEST_F(Backlog, is_the_first_copy_of_a_replica_RST11) {
+  replicate("aaa", Offset(4));
+  EXPECT_FALSE(retention_deletes());
+  crash();
+  EXPECT_FALSE(retention_deletes());
+}
+
+TEST_F(Backlog, includes_the_end_of_an_import_that_a_follower_missed) {
+  set_importing(true);
+  replicate("a", Offset(0));
+  set_importing(false);
+  replicate("aaaa", Offset(5));
+  EXPECT_FALSE(retention_deletes());
+}
+
+TEST_F(Backlog, does_not_grow_while_a_follower_lags) {
+  replicate("aaa", Offset(3));
+  replicate("aa", Offset(100));
+  EXPECT_TRUE(retention_deletes());
+  replicate("a", Offset(200));
+  EXPECT_TRUE(retention_deletes());
+}
+
+TEST_F(Backlog, does_not_delay_deletions_below_the_log_start) {
+  restore("aaaaa");
+  ASSERT_TRUE(stage.run(stage.log()->advance_log_start(Offset(1))));
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 1U);
 }
 
 TEST_F(Backlog, does_not_delay_retention_without_a_working_cleaner) {
-  add_segment("a");
-  reopen();
+  restore("aaa");
   has_cleaner = false;
   EXPECT_TRUE(retention_deletes());
 }
 
 TEST_F(Backlog, does_not_delay_retention_if_the_settings_rule_out_a_cleaning) {
   stage.options.cleaning.min_dirty_ratio = 1;
-  add_segment("a");
-  reopen();
+  restore("aaa");
   EXPECT_TRUE(retention_deletes());
 }
 

@@ -11,7 +11,7 @@ TEST(LogMove, takes_the_saved_files_along_STRAY5) {
   Moving moving;
   Stage& stage = moving.node.stage;
   const std::string names[] = {"00000000000000000000.log.damaged-at-70",
-                               "00000000000000000009.log.discarded"};
+                               "00000000000000000009.log.discarded", "cairn-backlog"};
   for (const std::string& name : names) {
     ASSERT_TRUE(stage.run(runtime::write_file(stage.process().disk(), "/a/topic-0/" + name,
                                               to_bytes(name), Durability::synced)));
