@@ -107,6 +107,7 @@ def test_retention_bytes_waits_for_the_cleaner_also_after_a_kill(cli, backup):
         node.start()
         await_two_passes_of_retention(target)
         assert bounds(target, "t") == bounds(cli, "t")
+        assert "retention of t-0 waits" in target.attempt("why", "topic", "t").stdout
         node.stop()
         node.settings |= {"log.cleaner.io.max.bytes.per.second": 10**9}
         node.start()

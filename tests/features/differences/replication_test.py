@@ -44,6 +44,23 @@ def test_an_unflushed_topic_is_compacted_and_stays_readable_without_compaction(s
 
 
 @SERVERS
+def test_retention_limits_a_new_replica_whose_cleaner_is_behind(server):
+    """Cairn's retention waits for the compaction of what a new replica has copied."""
+    slow_cleaner = {"log_cleaner_io_max_bytes_per_second": 2_000_000, "log_cleaner_backoff_ms": 200,
+                    "log_retention_check_interval_ms": 500, "log_initial_task_delay_ms": 0}
+    with cluster_of(server, 3, **slow_cleaner) as cluster:
+        cli = Cli(cluster.bootstrap)
+        create(cluster, "t", "1", "cleanup.policy=compact,delete", f"segment.bytes={1 << 20}", f"retention.bytes={2 << 20}")
+
+        def write_and_await_retention(first):
+            cli("produce", "t", "-K", ":", stdin="".join(f"{key}:{'x' * 1000}\n" for key in range(first, first + 5000)))
+            wait_for_records(lambda: cli.json("topic", "describe", "t")[0]["partitions"][0]["start"] > first, "retention")
+        write_and_await_retention(0)
+        cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", 2, "--wait")
+        write_and_await_retention(5000)
+
+
+@SERVERS
 def test_a_broker_that_pauses_briefly_keeps_every_record(server):
     """Cairn fences a broker sooner than Kafka, so such pauses move leaders on Cairn only. They also time out quorum elections."""
     with cluster_of(server, 3, min_insync_replicas=2) as cluster:

@@ -95,7 +95,7 @@ TEST_F(Backlog, is_compacted_before_retention_applies_RST1) {
 
 TEST_F(Backlog, is_compacted_to_its_end_if_one_pass_was_not_enough_RST10) {
   restore("abcd");
-  crash();
+  ASSERT_TRUE(stage.run(stage.log()->flush()));
   stage.log()->set_clean_point(Offset(3));
   EXPECT_FALSE(retention_deletes());
   EXPECT_TRUE(stage.run(cleaning_range_of(stage.log())).value().is_due(stage.options.cleaning));
