@@ -11,6 +11,7 @@
 #include <boost/asio/write.hpp>
 #include <fcntl.h>
 #include <poll.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <cairn/base/log.hpp>
@@ -93,6 +94,9 @@ class StandardInput : public cli::Input {
  public:
   StandardInput(runtime::Context& context, runtime::Latch& stop)
       : stream_(context, STDIN_FILENO), stop_(stop) {}
+  StandardInput(const StandardInput&) = delete;
+  StandardInput& operator=(const StandardInput&) = delete;
+  ~StandardInput() override { show_typing(); }
 
   Task<Result<std::size_t>> read_some(MutableBytes into) override {
     if (stopped_ || co_await runtime::cancelled()) co_return cannot_be_read();
@@ -109,6 +113,13 @@ class StandardInput : public cli::Input {
     co_return count;
   }
   bool is_terminal() override { return ::isatty(STDIN_FILENO) != 0; }
+  void hide_typing() override {
+    termios mode{};
+    if (shown_mode_ || ::tcgetattr(STDIN_FILENO, &mode) != 0) return;
+    shown_mode_ = mode;
+    mode.c_lflag = (mode.c_lflag & ~tcflag_t{ECHO}) | ECHONL;
+    ::tcsetattr(STDIN_FILENO, TCSANOW, &mode);
+  }
   /// Returns once somebody writes to the pipe, as a shell's redirection does.
   Result<> open(const std::string& path) override {
     const int opened = ::open(path.c_str(), O_RDONLY | O_NOCTTY | O_CLOEXEC);
@@ -120,9 +131,13 @@ class StandardInput : public cli::Input {
   void stop() {
     stopped_ = true;
     stream_.cancel();
+    show_typing();  // the process may end without destructors
   }
 
  private:
+  void show_typing() {
+    if (shown_mode_) ::tcsetattr(STDIN_FILENO, TCSANOW, &*shown_mode_);
+  }
   static std::unexpected<Error> cannot_be_read() {
     return fail(ErrorCode::unknown_server_error, "reading was interrupted");
   }
@@ -130,6 +145,7 @@ class StandardInput : public cli::Input {
   StandardStream stream_;
   runtime::Latch& stop_;
   bool stopped_ = false;
+  std::optional<termios> shown_mode_;
 };
 
 class StandardOutput : public cli::Output {

@@ -79,7 +79,7 @@ using Tiers = std::map<PartitionIndex, status::TieredPartition>;
 
 void write_tiers(Json& json, const Tiers& tiers, PartitionIndex index) {
   const auto found = tiers.find(index);
-  if (found == tiers.end()) return;
+  if (found == tiers.end() || !found->second.is_counted) return;
   json.key("tiers").begin_object();
   write_exact(json, "local_start", found->second.local_start);
   write_exact(json, "remote_size", found->second.remote_bytes);
@@ -91,6 +91,7 @@ void write_tier_sums(Json& json, const Tiers& tiers) {
   if (tiers.empty()) return;
   std::int64_t remote = 0, backlog = 0;
   for (const auto& [index, one] : tiers) {
+    if (!one.is_counted) return;
     remote += one.remote_bytes;
     backlog += one.backlog_bytes;
   }

@@ -27,6 +27,7 @@ class RemoteUpkeep {
 
   /// Of the last round.
   const remote::Inventory& inventory() const { return inventory_; }
+  bool has_inventory() const { return has_inventory_.is_set(); }
   /// Waits for the first round.
   runtime::Task<Offset> uploaded_end(Instant deadline);
   /// The closed segments that are not uploaded.

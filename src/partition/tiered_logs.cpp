@@ -118,6 +118,7 @@ status::TieredPartition TieredLogs::describe(const Partition& partition) const {
   if (partition.leads()) {
     const tiering::RemoteUsage usage = remote.upkeep.inventory().usage,
                                backlog = remote.upkeep.backlog();
+    one.is_counted = remote.upkeep.has_inventory();
     one.remote_segments = usage.segments;
     one.remote_bytes = usage.bytes;
     one.backlog_segments = backlog.segments;

@@ -144,11 +144,13 @@ Result<JsonValue> parse_exact(std::string_view text, RepeatedNames repeated) {
   return builder.take();
 }
 
-bool any_in_field(std::string_view json, std::string_view path,
-                  const std::function<bool(std::string_view)>& accepts) {
+Result<bool> any_in_field(std::string_view json, std::string_view path,
+                          const std::function<bool(std::string_view)>& accepts) {
   FieldSearch search(path, accepts);
-  static_cast<void>(search.read(json));  // a match ends the reading
-  return search.has_found();
+  const Result<> read = search.read(json);  // a match ends the reading
+  if (search.has_found()) return true;
+  TRY(read);
+  return false;
 }
 
 std::optional<std::string> number_text(const JsonValue& value) {

@@ -107,8 +107,10 @@ bool RecordFilter::is_in(record::OptionalBytes bytes,
                          std::optional<std::string_view> decoded) const {
   if (!bytes) return false;
   if (field_.empty()) return is_in(as_text(*bytes)) || (decoded && is_in(*decoded));
-  return any_in_field(decoded.value_or(as_text(*bytes)), field_,
-                      [this](std::string_view value) { return is_in(value); });
+  const Result<bool> found = any_in_field(decoded.value_or(as_text(*bytes)), field_,
+                                          [this](std::string_view value) { return is_in(value); });
+  if (!found && on_invalid_json_) on_invalid_json_(found.error());
+  return found.value_or(false);
 }
 
 bool RecordFilter::matches(const SearchedRecord& shown) const {

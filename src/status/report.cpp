@@ -153,7 +153,7 @@ void fields(Is<TieredPartition> auto& one, auto& field) {
   field("error", one.error)("failing_since", one.failing_since)("failing_ms", one.failing_ms);
   field("unlisted_from", one.unlisted_from)("unlisted_to", one.unlisted_to);
   field("rebuild_order", one.rebuild_order)("rebuild_error", one.rebuild_error);
-  field("restored_segments", one.restored_segments);
+  field("restored_segments", one.restored_segments)("is_counted", one.is_counted);
 }
 
 void lists(Is<Report> auto& report, auto list) {

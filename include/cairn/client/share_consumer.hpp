@@ -50,6 +50,8 @@ class ShareConsumer {
   void wakeup();
   /// Whether the member has partitions, and has fetched from all their leaders.
   bool is_fetching() const;
+  /// The last error of a partition that poll() retries, if there was one since the last call.
+  std::optional<Error> take_retried_failure();
 
   /// Takes effect with the next commit(), poll() or close(). INVALID_RECORD_STATE if poll() has not
   /// returned the record, or it is acknowledged already.
@@ -57,6 +59,8 @@ class ShareConsumer {
   /// Sends the acknowledgements and waits until they are stored. Fails if any acknowledgement since
   /// the last commit() failed; those records may be delivered again.
   runtime::Task<Result<>> commit();
+  /// Renews the locks of all unacknowledged records once one is about to expire, and commits.
+  runtime::Task<Result<>> keep_locks();
   /// Commits, releases the other records and leaves the group.
   runtime::Task<Result<>> close();
 

@@ -4,6 +4,7 @@
 // lifts that bound. Pure. A value.
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include <cairn/base/result.hpp>
@@ -34,6 +35,10 @@ class RecordFilter {
   std::size_t longest_searched() const { return longest_searched_; }
   void search_whole_records() { longest_searched_ = SIZE_MAX; }
   bool reads_whole(const SearchedRecord& shown) const;
+  /// `report` is called for each text in which a field cannot be searched. That text is no match.
+  void on_invalid_json(std::function<void(const Error&)> report) {
+    on_invalid_json_ = std::move(report);
+  }
 
  private:
   bool is_in(std::string_view text) const;
@@ -43,6 +48,7 @@ class RecordFilter {
   std::string field_;
   std::size_t longest_searched_ = SIZE_MAX;
   std::shared_ptr<const re2::RE2> expression_;
+  std::function<void(const Error&)> on_invalid_json_;
 };
 
 }  // namespace cairn::schema

@@ -42,8 +42,8 @@ class Schema {
 };
 
 /// Whether `accepts` is true of a scalar at a dotted path of the JSON text, or below it. Arrays are
-/// searched item by item. Text that is not JSON has no fields.
-bool any_in_field(std::string_view json, std::string_view path,
-                  const std::function<bool(std::string_view)>& accepts);
+/// searched item by item. Fails if the text is not JSON before the first match.
+Result<bool> any_in_field(std::string_view json, std::string_view path,
+                          const std::function<bool(std::string_view)>& accepts);
 
 }  // namespace cairn::schema

@@ -37,6 +37,7 @@ struct TieredPartition {
   /// The last order that the leader has attempted, with its result. -1: a release without rebuilds.
   std::string rebuild_order = {}, rebuild_error = {};
   std::int64_t restored_segments = -1;
+  bool is_counted = true;  // false until the leader knows the remote sizes and the backlog
 };
 
 }  // namespace cairn::status

@@ -81,10 +81,19 @@ Result<> check_job(const BalanceJob& job, const BalanceReport& report) {
                     "command again to make the moves from here, or add --cancel"
                   : "the balancer was paused; run this command again to make the moves from here");
   }
+  const auto lacks_target = [&report](const diagnosis::Copy& copy) {
+    return report.state_of(copy.to) == "down" || report.state_of(copy.to) == "lost";
+  };
+  if (!report.copies.empty() && std::ranges::all_of(report.copies, lacks_target)) {
+    return fail(ErrorCode::broker_not_available, "a broker is down",
+                fmt::format("the moves wait for broker {}, which is down; run this command again "
+                            "when it is back",
+                            report.copies.front().to));
+  }
   if (!job.drain || !report.plan->empty()) return {};
   for (const balance::Obstacle& obstacle : report.plan->obstacles) {
     const bool is_idle = report.copies.empty() || obstacle.cause == balance::Cause::corrupt;
-    if (is_idle && !obstacle.is_temporary())
+    if (is_idle && (!obstacle.is_temporary() || obstacle.cause == balance::Cause::broker_down))
       return fail(ErrorCode::invalid_replica_assignment, "the drain is stalled",
                   describe(obstacle));
   }

@@ -28,16 +28,47 @@ std::vector<Copying> still_moving(const Plan& plan, const Reassignments& moves) 
   return out;
 }
 
+/// Fails if each copy lacks a target, or all of its sources.
+Task<Result<>> check_copying_brokers(Admin& admin, const std::vector<Copying>& moving) {
+  CO_TRY(const client::ClusterDescription cluster, co_await admin.describe_cluster());
+  const auto is_down = [&cluster](BrokerId id) {
+    return std::ranges::count(cluster.brokers, id, &client::BrokerNode::id) == 0;
+  };
+  std::optional<BrokerId> down;
+  for (const Copying& one : moving) {
+    const auto target = std::ranges::find_if(one.to, is_down);
+    const bool has_source = one.from.empty() || !std::ranges::all_of(one.from, is_down);
+    if (target == one.to.end() && has_source) co_return Result<>();  // the wait is still useful
+    down = target == one.to.end() ? one.from.front() : *target;
+  }
+  if (!down) co_return Result<>();
+  co_return fail(ErrorCode::broker_not_available, "a broker is down",
+                 fmt::format("broker {} is down; the reassignments continue when it returns, or "
+                             "end with `cairn cluster reassign --cancel`",
+                             *down));
+}
+
 /// Returns the number of reassignments still in progress when the wait ends.
 Task<Result<std::size_t>> await_moves(Session& session, const Globals& globals, Admin& admin,
                                       const Plan& plan) {
   auto& clock = session.shard.clock();
   CopyProgress progress(globals.errors_go_to_terminal, admin, clock);
+  // By default, long enough for the restart of a broker.
+  const Duration limit =
+      globals.has_timeout ? admin.cluster().options().api_timeout : std::chrono::seconds(60);
+  Instant last_possible = clock.now();
   while (true) {
     CO_TRY(const auto under_way, co_await admin.list_reassignments());
     auto moving = still_moving(plan, under_way);
     const std::size_t left = moving.size();
     if (left == 0 || session.stop.is_set()) co_return left;
+    if (clock.now() - last_possible >= std::chrono::seconds(1)) {
+      const Result<> possible = co_await check_copying_brokers(admin, moving);
+      if (possible) last_possible = clock.now();
+      if (clock.now() - last_possible >= limit) {
+        CO_TRY(possible);
+      }
+    }
     co_await progress.show(fmt::format("{} of {} reassignments in progress", left, plan.size()),
                            std::move(moving));
     if (!co_await clock.sleep_for(std::chrono::milliseconds(200))) co_return left;

@@ -242,7 +242,9 @@ bool takes_integers(const CLI::Option& option) {
 void reject_empty_values(CLI::App& app, std::string_view group) {
   const bool selects = group == "acl" || group == "quota" || group == "cluster";
   for (CLI::Option* option : app.get_options()) {
-    if (option->get_items_expected_min() == 0 || !(selects || takes_integers(*option))) continue;
+    const bool is_name = option->get_positional() && (group == "config" || group == "produce");
+    if (option->get_items_expected_min() == 0) continue;
+    if (!selects && !is_name && !takes_integers(*option)) continue;
     option->check([](const std::string& value) { return value.empty() ? "it is empty" : ""; });
   }
   for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; }))

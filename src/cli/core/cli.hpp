@@ -26,6 +26,8 @@ class Input {
   /// At least one byte, 0 at the end. Fails at once when the command is asked to end.
   virtual runtime::Task<Result<std::size_t>> read_some(MutableBytes into) = 0;
   virtual bool is_terminal() = 0;
+  /// A terminal no longer shows what is typed, until the command ends.
+  virtual void hide_typing() {}
   /// What is at `path` takes its place: a pipe or a device, which only this can read. Before
   /// anything is read.
   virtual Result<> open(const std::string& path) = 0;

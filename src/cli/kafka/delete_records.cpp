@@ -29,6 +29,13 @@ std::string check_delete_records(const Given& given) {
   return Rules(given).needs("bootstrap-server").needs("offset-json-file").complaint();
 }
 
+/// A larger number would wrap, and -1 deletes all records.
+template <class Integer>
+bool fits_in(const nlohmann::json& value) {
+  if (value.is_number_unsigned()) return std::in_range<Integer>(value.get<std::uint64_t>());
+  return value.is_number_integer() && std::in_range<Integer>(value.get<std::int64_t>());
+}
+
 Result<Marks> read_marks(std::string_view text) {
   const auto json = nlohmann::json::parse(text, nullptr, false);
   if (json.is_discarded() || !json.is_object())
@@ -41,8 +48,8 @@ Result<Marks> read_marks(std::string_view text) {
   Marks marks;
   for (const auto& entry : *partitions) {
     const bool whole = entry.is_object() && entry.contains("topic") && entry["topic"].is_string() &&
-                       entry.contains("partition") && entry["partition"].is_number_integer() &&
-                       entry.contains("offset") && entry["offset"].is_number_integer();
+                       entry.contains("partition") && fits_in<std::int32_t>(entry["partition"]) &&
+                       entry.contains("offset") && fits_in<std::int64_t>(entry["offset"]);
     if (!whole) {
       return invalid(
           fmt::format("expected a topic, a partition and an offset, found {}", entry.dump()));

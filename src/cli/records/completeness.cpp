@@ -7,6 +7,8 @@
 
 #include <cairn/base/display.hpp>
 
+#include "cluster/chosen_partitions.hpp"
+
 namespace cairn::cli {
 
 using runtime::Task;
@@ -102,16 +104,10 @@ Task<Result<bool>> has_read_everything(client::Consumer& consumer) {
   });
 }
 
-Task<Result<>> check_other_members(client::Consumer& consumer, std::vector<std::string> topics) {
+Task<Result<>> check_other_members(client::Consumer& consumer, ChosenPartitions& chosen) {
+  CO_TRY(client::Partitions others, co_await chosen.choose());
   const std::set<TopicPartition> own = consumer.assignment();
-  client::Partitions others;
-  for (const std::string& name : topics) {
-    const client::TopicMetadata* const topic = consumer.cluster().metadata().topic(name);
-    for (std::size_t i = 0; topic != nullptr && i < topic->partitions.size(); ++i) {
-      const TopicPartition partition{name, topic->partitions[i].index};
-      if (!own.contains(partition)) others.push_back(partition);
-    }
-  }
+  std::erase_if(others, [&own](const TopicPartition& one) { return own.contains(one); });
   if (others.empty()) co_return Result<>();
   CO_TRY(const auto starts, co_await consumer.beginning_offsets(others));
   CO_TRY(const auto ends, co_await consumer.end_offsets(others));
@@ -141,15 +137,23 @@ Task<Result<>> commit_first_positions(client::Consumer& consumer) {
     positions[partition] = {*position, no_epoch, ""};
     partitions.push_back(partition);
   }
-  if (partitions.empty() || !consumer.settled()) co_return Result<>();
+  if (partitions.empty()) co_return Result<>();
   CO_TRY(const auto committed, co_await consumer.committed(std::move(partitions)));
   for (const auto& [partition, one] : committed) {
     if (one.offset != no_offset) positions.erase(partition);
   }
   if (positions.empty()) co_return Result<>();
-  const Result<> done = co_await consumer.commit(std::move(positions));
-  // Members that stop together cause a rebalance.
-  co_return code_of(done) == ErrorCode::rebalance_in_progress ? Result<>() : done;
+  const auto count = std::ssize(positions);
+  if (consumer.settled()) {
+    const Result<> done = co_await consumer.commit(std::move(positions));
+    if (code_of(done) != ErrorCode::rebalance_in_progress) co_return done;
+  }
+  // Members that stop together cause a rebalance, which is no failure.
+  fmt::print(stderr,
+             "cairn: warning: the group is rebalancing, so it has no offset for {}; a later member "
+             "begins at the end there\n",
+             counted(count, "partition"));
+  co_return Result<>();
 }
 
 Task<> commit_past_markers(client::Consumer& consumer, std::map<TopicPartition, Offset> ends) {

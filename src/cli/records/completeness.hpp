@@ -9,6 +9,8 @@
 
 namespace cairn::cli {
 
+class ChosenPartitions;
+
 class Completeness {
  public:
   enum class Goal : std::uint8_t { follow, reach_end };
@@ -42,10 +44,9 @@ class Completeness {
 
 /// Whether a consumer without new records has read everything. Fails if a leader does not respond.
 runtime::Task<Result<bool>> has_read_everything(client::Consumer& consumer);
-/// Warns of the topics' partitions that other members of the group have, and have not read to their
+/// Warns of the chosen partitions that other members of the group have, and have not read to their
 /// ends. Fails if this member has none, because those members may have been killed.
-runtime::Task<Result<>> check_other_members(client::Consumer& consumer,
-                                            std::vector<std::string> topics);
+runtime::Task<Result<>> check_other_members(client::Consumer& consumer, ChosenPartitions& chosen);
 /// Commits the position of each partition that has no offset yet. A group that begins at the end
 /// would otherwise skip what arrives before its next run. REQUIRES: all polled records were
 /// printed.

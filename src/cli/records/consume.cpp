@@ -121,7 +121,7 @@ class Consuming {
   ConsumePlan plan_;
   Completeness completeness_;
   client::Consumer consumer_;
-  ChosenPartitions chosen_;  // without a group
+  ChosenPartitions chosen_;
   EndOfReading end_;
   StallWatch stall_;
   bool has_lost_text_ = false, has_been_idle_ = false;
@@ -156,7 +156,7 @@ Task<int> Consuming::run() {
   const bool is_cut_short = result && must_reach_end() && !has_reached_end();
   if (result) co_await conclude_at_end();
   if (result && must_reach_end() && !is_cut_short && grouped() && wants_more())
-    result = co_await check_other_members(consumer_, arguments_.topics);
+    result = co_await check_other_members(consumer_, chosen_);
   const bool has_written_all = !has_lost_text_ && !unread_ && !owes_commit_;
   if (result && has_written_all && plan_.commit != CommitWhen::never &&
       plan_.options.offset_reset == client::OffsetReset::latest)

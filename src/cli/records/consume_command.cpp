@@ -84,6 +84,11 @@ void warn_of_surprises(const CLI::App& command, const Globals& globals,
   if (globals.json && command.count("--format") > 0) warn("--format has no effect with --json");
   if (command.count("--group") > 0 && arguments.group.empty())
     warn("--group is empty, so no group is used and nothing is committed");
+  if (arguments.acknowledge == "release" && !arguments.count) {
+    warn(
+        "released records return to this consumer at once, and the group discards them at its "
+        "delivery limit; add --count to end the read sooner");
+  }
   if (resembles_time_of_day(arguments.start) && parse_position_range(arguments.start, {})) {
     warn(fmt::format("{0} is a range of offsets; a time needs a date, as in '@2026-01-31 {0}'",
                      arguments.start));

@@ -115,6 +115,9 @@ class ShareConsuming {
     runtime::Clock& clock = session_.shard.clock();
     Instant quiet_since = clock.now(), responded = quiet_since;
     const Instant joins_by = clock.now() + client_options_.api_timeout + usual_session_timeout;
+    constexpr Duration failure_gap = std::chrono::seconds(2);  // longer than a fetch and its retry
+    std::optional<Instant> failing_since;
+    Instant last_failure{};
     bool has_fetched = false;
     while (wants_more() && !has_been_idle_) {
       CO_TRY(const auto polled, co_await consumer_.poll(std::chrono::milliseconds(200)));
@@ -123,9 +126,19 @@ class ShareConsuming {
       has_fetched = has_fetched || consumer_.is_fetching();
       if (!polled.empty()) {
         CO_TRY(co_await print(polled));
-        responded = clock.now();
+        quiet_since = responded = clock.now();
+        failing_since.reset();
         continue;
       }
+      // No record arrives from a partition that cannot be read either.
+      if (auto failure = consumer_.take_retried_failure(); failure && arguments_.has_end()) {
+        if (clock.now() - last_failure > failure_gap) failing_since.reset();
+        last_failure = clock.now();
+        failing_since = failing_since.value_or(last_failure);
+        if (last_failure - *failing_since >= client_options_.api_timeout)
+          co_return std::unexpected(*std::move(failure));
+      }
+      if (failing_since && clock.now() - last_failure <= failure_gap) continue;
       const bool is_idle = plan_.idle_limit && clock.now() - quiet_since >= *plan_.idle_limit;
       const bool is_overdue = clock.now() - responded >= client_options_.api_timeout;
       if (!is_idle && !(is_overdue && arguments_.has_end())) continue;
@@ -187,6 +200,8 @@ class ShareConsuming {
     writing.spawn(write_all(text, written, ended));
     do {
       co_await ended.wait_until(clock, clock.now() + std::chrono::milliseconds(100));
+      // If a lock is lost, the record's acknowledgement fails too, and that is reported.
+      if (!ended.is_set()) static_cast<void>(co_await consumer_.keep_locks());
     } while (!ended.is_set() && !session_.stop.is_set());
     const bool is_whole = ended.is_set();
     writing.cancel();

@@ -66,6 +66,13 @@ Result<RecordFilters> FilterArguments::filters() const {
       auto filter = RecordFilter::make(std::move(text), syntax, option.part, std::move(name));
       if (!filter) return invalid(fmt::format("{}: {}", option.name, filter.error().message()));
       filter->search_whole_records();
+      filter->on_invalid_json([has_warned = false](const Error& error) mutable {
+        if (std::exchange(has_warned, true)) return;
+        fmt::print(stderr,
+                   "cairn: warning: --filter-field skips values that are not valid JSON, which "
+                   "--filter-value would search; the first: {}\n",
+                   error.message());
+      });
       filters.push_back(*std::move(filter));
     }
   }

@@ -40,6 +40,7 @@ ScramUser user_of(std::string name, std::string_view mechanism) {
 
 /// Reads the first line of standard input. An argument would be visible in the process list.
 Task<Result<std::string>> read_password(Session& session) {
+  session.input.hide_typing();
   if (session.input.is_terminal()) fmt::print(stderr, "password: ");
   std::string bytes;
   Bytes some(1024);

@@ -55,9 +55,14 @@ struct PartitionFigures : LogFigures {
 void write_tiers(Json& json, const status::TieredPartition& tiers) {
   json.key("tiers").begin_object().field("log_start", tiers.log_start.value());
   json.field("local_start", tiers.local_start.value()).field("local_bytes", tiers.local_bytes);
-  json.field("remote_segments", tiers.remote_segments).field("remote_bytes", tiers.remote_bytes);
-  json.field("backlog_segments", tiers.backlog_segments);
-  json.field("backlog_bytes", tiers.backlog_bytes).end_object();
+  const auto figure = [&](std::string_view name, std::int64_t number) {
+    write_number_or_null(json, name, tiers.is_counted ? std::optional(number) : std::nullopt);
+  };
+  figure("remote_segments", tiers.remote_segments);
+  figure("remote_bytes", tiers.remote_bytes);
+  figure("backlog_segments", tiers.backlog_segments);
+  figure("backlog_bytes", tiers.backlog_bytes);
+  json.end_object();
 }
 
 std::string tiers_as_text(const Tiers& tiers) {
@@ -65,10 +70,13 @@ std::string tiers_as_text(const Tiers& tiers) {
   Table table({">PARTITION", ">LOG START", ">LOCAL START", ">LOCAL", ">REMOTE", ">REMOTE SEGMENTS",
                ">TO UPLOAD"});
   for (const auto& [index, one] : tiers) {
+    const auto if_counted = [&one](std::string text) {
+      return one.is_counted ? std::move(text) : "-";
+    };
     table.add({fmt::to_string(index.value()), fmt::to_string(one.log_start.value()),
                fmt::to_string(one.local_start.value()), bytes(one.local_bytes),
-               bytes(one.remote_bytes), fmt::to_string(one.remote_segments),
-               bytes(one.backlog_bytes)});
+               if_counted(bytes(one.remote_bytes)), if_counted(fmt::to_string(one.remote_segments)),
+               if_counted(bytes(one.backlog_bytes))});
   }
   return table.empty() ? "" : "\n" + table.text();
 }
@@ -171,6 +179,11 @@ Task<int> describe_whole(const Globals& globals, Admin& admin, const DescribeArg
       for (auto& entry : *configs) {
         if (entry.source == set_on_topic) own.push_back(std::move(entry));
       }
+    } else if (configs.error().code == ErrorCode::topic_authorization_failed) {
+      warn_of_unknown_figures(
+          {fmt::format("the settings of {} without DescribeConfigs", topic.name)});
+    } else {
+      co_return report(globals, "read the settings of topic " + topic.name, configs.error());
     }
     Tiers tiers;
     if (std::ranges::count(own, "remote.storage.enable", &client::ConfigEntry::name) > 0)

@@ -93,10 +93,9 @@ Task<Result<std::map<TopicPartition, Offset>>> find_undated(Session& session, Ad
   auto found = co_await find_undated_ends(consumer, std::move(ranges));
   static_cast<void>(co_await consumer.close());
   if (code_of(found) == ErrorCode::topic_authorization_failed) {
-    fmt::print(stderr,
-               "cairn: warning: new records without a timestamp may be deleted too; checking "
-               "that needs Read on the topic\n");
-    co_return undated;
+    co_return fail(ErrorCode::topic_authorization_failed,
+                   "a trim by time needs Read on the topic, to keep new records that have no "
+                   "timestamp; grant it, or give --before an offset");
   }
   if (found) found->merge(undated);
   co_return found;

@@ -28,12 +28,14 @@ class ShareConsumer::Member {
   bool is_fetching() const;
   Result<> acknowledge(const TopicPartition& partition, Offset offset, Acknowledge type);
   runtime::Task<Result<>> commit(ShareSession::Ending ending);
+  runtime::Task<Result<>> keep_locks();
   runtime::Task<Result<>> close();
 
   const ShareOptions options;
   Cluster cluster;
   runtime::Event changed;  // poll() has something to do
   ShareMembership membership;
+  std::optional<Error> retried_failure;
 
  private:
   using PartitionData = protocol::ShareFetchResponse::PartitionData;
@@ -133,7 +135,7 @@ bool ShareConsumer::Member::take(BrokerId broker, const ShareSession::Fetched& f
         // Kafka reports a share partition that is not initialized yet as an unknown error.
         const bool may_pass =
             passes(data.error_code) || data.error_code == ErrorCode::unknown_server_error;
-        if (!may_pass) failure_ = error_of(data.error_code);
+        (may_pass ? retried_failure : failure_) = error_of(data.error_code);
       } else if (name != nullptr && !data.acquired_records.empty()) {
         has_records = true;
         const auto taken =
@@ -252,6 +254,26 @@ runtime::Task<Result<>> ShareConsumer::Member::commit(ShareSession::Ending endin
   co_return result;
 }
 
+/// Brokers before Kafka 4.2 reject a renewal, so none is sent while the records may still be
+/// acknowledged in time.
+runtime::Task<Result<>> ShareConsumer::Member::keep_locks() {
+  const Instant now = cluster.now();
+  std::vector<std::pair<TopicPartition, Offset>> held;
+  bool is_due = false;
+  for (const auto& [partition, locks] : locks_) {
+    for (const auto& [offset, lock] : locks) {
+      if (lock.expires <= now) continue;
+      held.emplace_back(partition, offset);
+      is_due = is_due || lock.expires - now < lock_duration_ / 3;
+    }
+  }
+  if (!is_due) co_return Result<>();
+  for (const auto& [partition, offset] : held) {
+    CO_TRY(acknowledge(partition, offset, Acknowledge::renew));
+  }
+  co_return co_await commit(ShareSession::Ending::stays_open);
+}
+
 runtime::Task<Result<>> ShareConsumer::Member::close() {
   const Result<> committed = co_await commit(ShareSession::Ending::closes);
   tasks_.cancel();
@@ -286,6 +308,9 @@ runtime::Task<Result<std::vector<SharedRecords>>> ShareConsumer::poll(Duration t
 
 void ShareConsumer::wakeup() { state_->wakeup(); }
 bool ShareConsumer::is_fetching() const { return state_->is_fetching(); }
+std::optional<Error> ShareConsumer::take_retried_failure() {
+  return std::exchange(state_->retried_failure, std::nullopt);
+}
 
 Result<> ShareConsumer::acknowledge(const TopicPartition& partition, Offset offset,
                                     Acknowledge type) {
@@ -295,6 +320,7 @@ Result<> ShareConsumer::acknowledge(const TopicPartition& partition, Offset offs
 runtime::Task<Result<>> ShareConsumer::commit() {
   return state_->commit(ShareSession::Ending::stays_open);
 }
+runtime::Task<Result<>> ShareConsumer::keep_locks() { return state_->keep_locks(); }
 runtime::Task<Result<>> ShareConsumer::close() { return state_->close(); }
 Cluster& ShareConsumer::cluster() { return state_->cluster; }
 

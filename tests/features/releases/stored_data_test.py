@@ -142,7 +142,7 @@ def test_the_stored_directory_opens_whole(node, cli, monkeypatch, commit, stop):
         assert read_topic(cli, "journaled") == expected["journaled"]
     if commit in TIERED:
         assert released_objects and read_tiered(cli) == expected["tiered"]
-        wait_until(lambda: tiers_of(cli)["remote_segments"] > 0, "the first count of the remote segments")
+        wait_until(lambda: tiers_of(cli)["remote_segments"] is not None, "the first count of the remote segments")
     if commit == "8f09f08":
         check_remote_metadata_is_internal(cli, expected["outputs"]["topic list"])
     if commit in SECURED:

@@ -124,7 +124,8 @@ TEST(Protobuf, schemas_cannot_hide_their_depth_or_their_size) {
 TEST(Fields, are_found_in_arrays_and_below_objects) {
   const auto has = [](std::string_view path, std::string_view wanted) {
     return any_in_field(R"({"a":[{"b":1},{"b":{"c":"x"}}],"b":9007199254740993})", path,
-                        [wanted](std::string_view text) { return text == wanted; });
+                        [wanted](std::string_view text) { return text == wanted; })
+        .value();
   };
   EXPECT_TRUE(has("a.b", "1") && has("a", "x") && has("b", "9007199254740993"));
   EXPECT_FALSE(has("b", "1") || has("c", "x") || has("a.b.c", "1"));

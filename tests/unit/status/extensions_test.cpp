@@ -303,7 +303,8 @@ TEST(Extensions, status_items_of_tiered_storage_are_json) {
               R"("local_start":3,"uploaded_end":4,"local_bytes":5,"remote_segments":6,)"
               R"("remote_bytes":7,"backlog_segments":8,"backlog_bytes":9,"error":"a",)"
               R"("failing_since":10,"failing_ms":14,"unlisted_from":11,"unlisted_to":12,)"
-              R"("rebuild_order":"b","rebuild_error":"c","restored_segments":13})");
+              R"("rebuild_order":"b","rebuild_error":"c","restored_segments":13,)"
+              R"("is_counted":true})");
 }
 
 TEST(Extensions, status_items_name_event_kinds_and_disk_states) {
