@@ -152,7 +152,7 @@ class CleanupRules {
   bool explain_backlogs() {
     std::vector<TopicPartition> waiting;
     for (const Cleanup* log : logs_) {
-      if (log->has_backlog && log->compacts && log->has_cleaner) waiting.push_back(log->partition);
+      if (log->has_backlog && log->compacts) waiting.push_back(log->partition);
     }
     if (waiting.empty()) return false;
     note(fmt::format(

@@ -107,6 +107,17 @@ bool BatchFilter::keeps_record(const BatchView& batch, const RecordView& record)
 }
 
 Result<BatchFilter::Fate> BatchFilter::clean(const BatchView& batch, Bytes& to) {
+  const std::size_t before = to.size();
+  kept_tombstone_bytes_ = 0;
+  TRY(const Fate fate, filter(batch, to));
+  if (kept_tombstone_bytes_ == 0 || batch.base_offset() >= round_.backlog_end) return fate;
+  std::uint64_t kept_bytes = 0;
+  for (const Kept& kept : kept_) kept_bytes += kept.bytes.size();
+  counts_.backlog_tombstone_bytes += (to.size() - before) * kept_tombstone_bytes_ / kept_bytes;
+  return fate;
+}
+
+Result<BatchFilter::Fate> BatchFilter::filter(const BatchView& batch, Bytes& to) {
   TRY(check_sound(batch));
   counts_.bytes_read += batch.size();
   counts_.records_read += static_cast<std::uint64_t>(std::max(batch.record_count(), 0));
@@ -122,20 +133,19 @@ Result<BatchFilter::Fate> BatchFilter::clean(const BatchView& batch, Bytes& to) 
   }
   TRY(auto records, record::RecordReader::open(batch, record::DecompressionLimit::stored()));
   BytesView rest = records.bytes();
-  bool tombstones = false;
   kept_.clear();
   while (const auto record = records.next()) {
     const BytesView encoded = take_encoded(rest);
     if (!keeps_record(batch, *record)) continue;
     kept_.push_back({encoded, record->timestamp});
-    tombstones = tombstones || (!control && !record->value);
+    if (!control && !record->value) kept_tombstone_bytes_ += encoded.size();
   }
   TRY(records.status());
   if (kept_.empty()) return drop(batch, to);
   counts_.records_kept += kept_.size();
   // A batch that this round covers in part waits: the clock starts for all of it at once.
   const bool covered = batch.next_offset() <= round_.clean_end;
-  const bool clock_starts = !horizon && ((tombstones && covered) || given_up);
+  const bool clock_starts = !horizon && ((kept_tombstone_bytes_ > 0 && covered) || given_up);
   if (kept_.size() == static_cast<std::size_t>(batch.record_count()) && !clock_starts) {
     append(to, batch.bytes());
     counts_.bytes_kept += batch.size();

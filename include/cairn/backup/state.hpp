@@ -56,7 +56,7 @@ inline constexpr const char* retention_keys[] = {"cleanup.policy", "retention.by
                                                  "retention.ms"};
 inline constexpr const char* compaction_keys[] = {"delete.retention.ms", "max.compaction.lag.ms",
                                                   "min.cleanable.dirty.ratio",
-                                                  "min.compaction.lag.ms"};
+                                                  "min.compaction.lag.ms", "segment.bytes"};
 inline constexpr const char* tiering_keys[] = {"local.retention.bytes", "local.retention.ms"};
 
 /// How far a partition has been read. Times are in ms since 1970.

@@ -62,12 +62,14 @@ struct CleaningRound {
   std::int64_t delete_retention_ms = 0;
   /// Expired tombstones and markers stay, because another replica may not have them yet.
   bool keeps_expired = false;
+  Offset backlog_end = no_offset;  // see Backlog
 };
 
 struct CleaningCounts {
   std::uint64_t bytes_read = 0, bytes_kept = 0;
   std::uint64_t records_read = 0, records_kept = 0;
   std::uint64_t records_without_key = 0;  // they do not belong here and go
+  std::uint64_t backlog_tombstone_bytes = 0;  // their share of the kept batches
 };
 
 class BatchFilter {
@@ -100,6 +102,7 @@ class BatchFilter {
     std::int64_t timestamp;
   };
 
+  Result<Fate> filter(const record::BatchView& batch, Bytes& to);
   bool keeps_header(const record::BatchView& batch) const;
   bool keeps_record(const record::BatchView& batch, const record::RecordView& record);
   Fate drop(const record::BatchView& batch, Bytes& to);
@@ -112,6 +115,7 @@ class BatchFilter {
   CleaningCounts counts_;
   std::optional<Offset> removal_end_, first_new_tombstone_end_;
   std::vector<Kept> kept_;  // of the batch at hand
+  std::uint64_t kept_tombstone_bytes_ = 0;  // of those, as encoded
 };
 
 }  // namespace cairn::log

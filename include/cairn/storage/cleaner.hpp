@@ -70,8 +70,8 @@ struct CleaningReport {
 /// How far the log may be cleaned now, and whether it is due.
 runtime::Task<Result<log::CleaningRange>> cleaning_range_of(std::shared_ptr<PartitionLog> log);
 
-/// Whether retention must wait for a cleaning: see log::CleaningRange::precedes_retention().
-runtime::Task<Result<bool>> awaits_cleaning(const PartitionLog& log, Offset expired_end);
+/// The same once all its records are flushed and committed.
+runtime::Task<Result<log::CleaningRange>> settled_cleaning_range(const PartitionLog& log);
 
 /// One cleaning of one log, due or not. Fails with is_cleaning_interrupted when the log changed
 /// under it (truncation, retention, removal) or the task was cancelled, with is_no_space, with
@@ -94,6 +94,7 @@ class Cleaner {
     virtual runtime::Task<LogRow> find_logs_on_disk() = 0;
     /// cleaner-offset-checkpoint of every directory.
     virtual runtime::Task<> save_clean_points() = 0;
+    virtual runtime::Task<> apply_retention_to(LogRow logs) = 0;
   };
 
   Cleaner(Environment& environment, runtime::Shard& shard, CleanerOptions options, Logs& logs);
@@ -127,7 +128,9 @@ class Cleaner {
 
   void hire();
   runtime::Task<> work();
+  runtime::Task<> apply_deferred(DeferredLogs deferred);
   runtime::Task<Candidate> pick();
+  bool awaits_clock() const;
   bool is_left_out(const std::shared_ptr<PartitionLog>& log) const;
   bool is_blocked(const PartitionLog& log) const;
   void judge(const std::shared_ptr<PartitionLog>& log, const Error& error);

@@ -68,6 +68,7 @@ class DelayedDeletes {
 };
 
 class PartitionLog;
+using DeferredLogs = std::vector<std::weak_ptr<PartitionLog>>;
 class ShardJournal;
 
 /// Whether a log directory may still be used, and its bounds. The first I/O or flush error takes it
@@ -180,6 +181,7 @@ struct Environment {
   std::function<bool(const PartitionLog&)> has_replica_behind;
   /// Whether a cleaner runs, and has not failed on the log. Empty: none runs.
   std::function<bool(const PartitionLog&)> has_cleaner;
+  DeferredLogs deferred_retention;  // the cleaner applies it after its next round
   /// Whether the logs' options have all committed changes. Empty: they always have.
   std::function<runtime::Task<bool>()> confirm_metadata;
   std::map<std::string, TopicPartition> strays;  // by their directory

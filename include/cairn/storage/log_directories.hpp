@@ -214,6 +214,7 @@ class LogDirectories : private Cleaner::Logs {
   runtime::Task<Result<>> write_checkpoint_here(std::size_t index, Checkpoint kind);
   runtime::Task<log::OffsetLines> lines_of_share(std::size_t index, Checkpoint kind);
   runtime::Task<> save_clean_points() override;
+  runtime::Task<> apply_retention_to(LogRow logs) override;
 
   Environment& environment_;
   runtime::Shard& shard_;

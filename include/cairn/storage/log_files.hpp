@@ -34,6 +34,9 @@ struct RemoteExtent {
   }
 };
 
+/// Retention that found a cleaning due is `deferred`, and `granted` while the cleaner applies it.
+enum class RetentionTurn : std::uint8_t { own, deferred, granted };
+
 class LogFiles {
  public:
   using Segments = std::vector<std::shared_ptr<Segment>>;
@@ -81,6 +84,7 @@ class LogFiles {
   bool has_dirty_backlog() const {
     return std::max(first_base(), clean_point_.value_or(no_offset)) < backlog_.end();
   }
+  RetentionTurn& retention_turn() { return retention_turn_; }
   /// For retention and the cleaner to write to. Most logs never have one, so it is created on use.
   status::LastCleanups& last_cleanups() const;
   /// Without the partition, and without the settings of the broker.
@@ -153,6 +157,7 @@ class LogFiles {
   mutable std::unique_ptr<status::LastCleanups> last_cleanups_;
   LogDamage damage_;
   RemoteExtent remote_;
+  RetentionTurn retention_turn_ = RetentionTurn::own;
   bool moving_ = false;
 };
 

@@ -18,6 +18,9 @@ constexpr Duration longest_sleep = std::chrono::milliseconds(500);
 /// Between looks for work, whatever log.cleaner.backoff.ms says: clients are served here, too.
 constexpr Duration shortest_pause = std::chrono::milliseconds(5);
 
+/// No further cleaning begins after this time while retention waits.
+constexpr Duration longest_deferral = std::chrono::seconds(15);
+
 /// A log for which there is no space is tried again after this time.
 constexpr Duration space_retry = std::chrono::minutes(5);
 /// Logs looked at before others have their turn.
@@ -107,11 +110,19 @@ void Cleaner::hire() {
 }
 
 runtime::Task<> Cleaner::work() {
+  DeferredLogs deferred;
+  Instant deferred_until{};
   while (workers_ <= options_.threads) {
     if (!co_await threads_->take(shard_)) co_return;
+    if (deferred.empty()) {
+      deferred.swap(environment_.deferred_retention);
+      deferred_until = environment_.clock.now() + std::min<Duration>(options_.backoff, longest_deferral);
+    }
     const bool cleaned = co_await clean_one();
     co_await threads_->give_back(shard_);
     if (co_await runtime::cancelled()) co_return;
+    if (!cleaned || environment_.clock.now() >= deferred_until)
+      co_await apply_deferred(std::exchange(deferred, {}));
     if (cleaned) continue;
     const Instant until =
         environment_.clock.now() + std::max<Duration>(options_.backoff, shortest_pause);
@@ -119,6 +130,24 @@ runtime::Task<> Cleaner::work() {
     if (co_await runtime::cancelled()) co_return;
   }
   --workers_;
+  co_await apply_deferred(std::move(deferred));
+}
+
+/// As in Kafka, a log waits on while its cleaning is in progress or paused.
+runtime::Task<> Cleaner::apply_deferred(DeferredLogs deferred) {
+  for (const auto& each : deferred) {
+    const auto log = each.lock();
+    if (!log) continue;
+    if (std::ranges::count(in_progress_, log) > 0 || log->moving() || awaits_clock()) {
+      environment_.deferred_retention.push_back(log);
+      continue;
+    }
+    log->files().retention_turn() = RetentionTurn::granted;
+    LogRow one{log};
+    co_await logs_.apply_retention_to(std::move(one));
+    log->files().retention_turn() = RetentionTurn::own;
+    co_await runtime::let_others();
+  }
 }
 
 // ---- one log ----
@@ -149,10 +178,7 @@ runtime::Task<bool> Cleaner::clean_one() {
 /// The dirtiest log that is due.
 runtime::Task<Cleaner::Candidate> Cleaner::pick() {
   *last_run_ = environment_.clock.now();
-  // A clock that is behind would write delete horizons that have already passed.
-  const auto doubt = environment_.read_retention_clock().doubt;
-  if (doubt && doubt->kind == log::RetentionClock::Doubt::Kind::unconfirmed && !MUTANT("CLK5"))
-    co_return Candidate();
+  if (awaits_clock()) co_return Candidate();
   const std::size_t gone = std::erase_if(set_aside_, [&](const SetAside& each) {
     const auto log = each.log.lock();
     if (log && each.awaits_repair) return !log->damage().first_corrupt();
@@ -189,6 +215,12 @@ runtime::Task<Cleaner::Candidate> Cleaner::pick() {
       .set(static_cast<double>(longest_overdue) / 1'000);
   if (dirtiest.log && is_left_out(dirtiest.log)) co_return Candidate();  // another task was quicker
   co_return dirtiest;
+}
+
+/// A clock that is behind would write delete horizons that have already passed.
+bool Cleaner::awaits_clock() const {
+  const auto doubt = environment_.read_retention_clock().doubt;
+  return doubt && doubt->kind == log::RetentionClock::Doubt::Kind::unconfirmed && !MUTANT("CLK5");
 }
 
 bool Cleaner::is_left_out(const std::shared_ptr<PartitionLog>& log) const {

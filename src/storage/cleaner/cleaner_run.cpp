@@ -7,6 +7,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
+#include "log/backlog_marker.hpp"
 #include "log/lost_segment.hpp"
 #include "log/segment_inspection.hpp"
 
@@ -46,13 +47,8 @@ runtime::Task<Result<log::CleaningRange>> cleaning_range_of(std::shared_ptr<Part
   co_return CleaningRun::failed(*log, range.error());
 }
 
-runtime::Task<Result<bool>> awaits_cleaning(const PartitionLog& log, Offset expired_end) {
-  const log::CleaningPolicy policy = log.options().cleaning;
-  const auto& has_cleaner = log.environment().has_cleaner;
-  if (!policy.compact || !log.files().has_dirty_backlog() || !has_cleaner || !has_cleaner(log))
-    co_return false;
-  CO_TRY(const auto range, co_await CleaningRun::range_of(log, CleaningRun::Moment::settled));
-  co_return range.precedes_retention(policy, expired_end);
+runtime::Task<Result<log::CleaningRange>> settled_cleaning_range(const PartitionLog& log) {
+  return CleaningRun::range_of(log, CleaningRun::Moment::settled);
 }
 
 runtime::Task<Result<CleaningReport>> clean_log(Environment& environment,
@@ -145,6 +141,7 @@ runtime::Task<Result<CleaningReport>> CleaningRun::run(log::CleaningRange range)
   if (done && range.first_dirty < range.first_uncleanable) {
     done = co_await collect_keys(range);
     if (done) done = co_await clean_groups(range);
+    if (done) done = co_await save_backlog_tombstones();
     if (done) done = check_unchanged();  // a cut has lowered it
     if (done) log_->set_clean_point(report_.to);
     if (done) done = co_await update_segment_list(environment_.disk, log_->files());
@@ -158,6 +155,15 @@ runtime::Task<Result<CleaningReport>> CleaningRun::run(log::CleaningRange range)
   // What fails after the log has changed or closed says nothing of it.
   if (const Result<> same = check_unchanged(); !same) co_return std::unexpected(same.error());
   co_return failed(*log_, done.error());
+}
+
+/// Precedes the new clean point, which ends a backlog that has no tombstones.
+runtime::Task<Result<>> CleaningRun::save_backlog_tombstones() {
+  log::Backlog& backlog = log_->files().backlog();
+  if (!backlog.exists() || MUTANT("RST15")) co_return Result<>();
+  backlog.set_tombstone_bytes(static_cast<std::int64_t>(report_.counts.backlog_tombstone_bytes));
+  PartitionLog::Step save = [this] { return save_backlog(environment_.disk, log_->files()); };
+  co_return co_await log_->while_standing_still(std::move(save));
 }
 
 std::unexpected<Error> CleaningRun::failed(PartitionLog& log, const Error& error) {
@@ -306,7 +312,8 @@ runtime::Task<Result<>> CleaningRun::clean_groups(log::CleaningRange range) {
                            .first_uncleanable = range.first_uncleanable,
                            .now_ms = now_ms,
                            .delete_retention_ms = delay + step,
-                           .keeps_expired = has_replica_behind() && !MUTANT("M3")},
+                           .keeps_expired = has_replica_behind() && !MUTANT("M3"),
+ .backlog_end = log_->files().backlog().end()},
                           transactions_);
   CO_TRY(auto producers, co_await last_of_producers(range.first_uncleanable));
   filter.set_producers(std::move(producers));

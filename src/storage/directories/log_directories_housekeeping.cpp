@@ -127,7 +127,11 @@ runtime::Task<> LogDirectories::scrub(std::size_t index) {
 }
 
 runtime::Task<> LogDirectories::apply_retention() {
-  const LogRow logs = co_await find_logs_on_disk();
+  LogRow logs = co_await find_logs_on_disk();
+  co_await apply_retention_to(std::move(logs));
+}
+
+runtime::Task<> LogDirectories::apply_retention_to(LogRow logs) {
   std::size_t looked_at = 0;
   for (const auto& log : logs) {
     if (++looked_at % logs_before_yield == 0) co_await runtime::let_others();

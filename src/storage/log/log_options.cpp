@@ -54,6 +54,7 @@ LogOptions log_options(const config::TopicConfig& topic,
   options.roll.segment_jitter_ms = ms(topic.segment_jitter);
   options.roll.segment_index_bytes = static_cast<std::size_t>(topic.segment_index_bytes);
   options.retention.retention_ms = topic.retention ? ms(*topic.retention) : -1;
+  if (topic.is_importing && !topic.cleanup_delete) options.retention.retention_ms = -1;
   options.retention.retention_bytes = topic.retention_bytes.value_or(-1);
   options.flush.flush_messages = topic.flush_messages;
   options.flush.flush_ms = ms(topic.flush_interval);

@@ -34,7 +34,9 @@ class PartitionLog::Retention {
   static runtime::Task<Result<std::size_t>> run_checked(PartitionLog& log);
 
  private:
-  runtime::Task<Result<log::Retention>> due_beside_backlog();
+  runtime::Task<Result<log::Retention>> due_beside_cleaner();
+  runtime::Task<Result<bool>> awaits_cleaning(log::Retention retention);
+  bool defer_to_cleaner();
   runtime::Task<Result<std::size_t>> retire_segments();
   std::size_t deletable(std::size_t expired) const;
   runtime::Task<Result<std::size_t>> delete_oldest(std::size_t count, log::RetentionReason reason);
@@ -98,7 +100,9 @@ runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log,
   constexpr std::int64_t unread = INT64_MAX;
   const bool waits = use == Limits::suspended;
   const config::TopicTiering tiering = log.options().tiering;
-  const log::RetentionLimits limits = retention_limits_of(log.options());
+  log::RetentionLimits limits = retention_limits_of(log.options());
+  if (std::int64_t& bytes = limits.retention_bytes; bytes >= 0)
+    bytes += std::min(log.files().backlog().tombstone_bytes(), INT64_MAX - bytes);
   const std::int64_t now_ms = log.environment().retention_time_ms();
   // Without uploads, a deletion moves the partition's start, so older remote records expire first.
   const bool has_older_remote = tiering.is_enabled && tiering.is_copy_disabled &&
@@ -204,23 +208,51 @@ runtime::Task<Result<std::size_t>> PartitionLog::Retention::run_checked(Partitio
   }
 }
 
-runtime::Task<Result<log::Retention>> PartitionLog::Retention::due_beside_backlog() {
+runtime::Task<Result<log::Retention>> PartitionLog::Retention::due_beside_cleaner() {
   if (log_.on_disk_) {
     CO_TRY(co_await settle_backlog(log_.environment_.disk, log_.files_));
   }
   CO_TRY(const log::Retention retention, co_await due_for_retention(log_));
-  if (retention.log_start <= log_.log_start_) co_return retention;
-  CO_TRY(const bool waits, co_await awaits_cleaning(log_, retention.log_start));
+  if (retention.log_start <= log_.log_start_ || !options_->cleaning.compact) co_return retention;
+  CO_TRY(const bool waits, co_await awaits_cleaning(retention));
   if (!waits) co_return retention;
-  if (!std::exchange(log_.files_.backlog().is_announced, true)) {
-    logging::info("retention waits for the compaction of restored or copied records: partition={}",
-                  log_.partition_);
-  }
   co_return co_await due_for_retention(log_, Limits::suspended);
 }
 
+runtime::Task<Result<bool>> PartitionLog::Retention::awaits_cleaning(log::Retention retention) {
+  log::Backlog& backlog = log_.files_.backlog();
+  // The cleaner never takes the active segment, whose overwritten records would cost live ones.
+  const bool has_active_backlog =
+      std::min(backlog.end(), log_.log_end_) > log_.active().base_offset;
+  if (has_active_backlog && retention.reason == log::RetentionReason::size && !MUTANT("RST14")) {
+    CO_TRY(co_await log_.roll_active(log_.log_end_));
+  }
+  CO_TRY(const log::CleaningRange range, co_await settled_cleaning_range(log_));
+  if (!range.precedes_retention(options_->cleaning, retention.log_start))
+    co_return range.is_due(options_->cleaning) && defer_to_cleaner();
+  if (!std::exchange(backlog.is_announced, true)) {
+    logging::info("retention waits for the compaction of restored or copied records: partition={}",
+                  log_.partition_);
+  }
+  co_return true;
+}
+
+/// Kafka's cleaner applies the retention of compacted logs after a cleaning, so a burst of
+/// overwrites does not cost live keys. Returns whether the cleaner will apply this one.
+bool PartitionLog::Retention::defer_to_cleaner() {
+  Environment& environment = log_.environment_;
+  RetentionTurn& turn = log_.files_.retention_turn();
+  const bool has_cleaner = environment.has_cleaner && environment.has_cleaner(log_);
+  if (turn == RetentionTurn::granted || !has_cleaner || log_.health_->refuses_clients() ||
+      MUTANT("K15"))
+    return false;
+  if (std::exchange(turn, RetentionTurn::deferred) == RetentionTurn::own)
+    environment.deferred_retention.push_back(log_.weak_from_this());
+  return true;
+}
+
 runtime::Task<Result<std::size_t>> PartitionLog::Retention::retire_segments() {
-  CO_TRY(log::Retention retention, co_await due_beside_backlog());
+  CO_TRY(log::Retention retention, co_await due_beside_cleaner());
   // A local limit deletes only segments whose remote copies are verified.
   if (!is_local_ && retention.log_start > log_.log_start()) {
     LogFiles::Segments unchecked = unchecked_segments(log_, retention);

@@ -38,7 +38,7 @@ struct PartitionLog::PendingAppend {
 
   /// Appends the new batches of an import, with one append for each segment that they reach.
   static runtime::Task<Result<Appended>> import_into(PartitionLog& log, LeaderAppend append);
-  /// Takes the writer's turn only if the marker file is missing.
+  /// Takes the writer's turn only if the marker file is outdated.
   static runtime::Task<Result<>> save_new_backlog(PartitionLog& log);
 
   BytesView view() const { return kind == Kind::leader ? BytesView(bytes) : follower_bytes; }

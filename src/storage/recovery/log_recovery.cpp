@@ -9,6 +9,7 @@
 #include <cairn/log/checkpoint.hpp>
 
 #include "cleaner/cleaner_recovery.hpp"
+#include "log/backlog_marker.hpp"
 #include "log/log_truncation.hpp"
 #include "log/segment_walk.hpp"
 #include "missing_segments.hpp"
@@ -77,8 +78,7 @@ runtime::Task<Result<LogState>> LogRecovery::run() {
   CO_TRY(co_await read_partition_metadata());
   CO_TRY(co_await finish_discard(environment_.disk, files_.directory(), names_));
   read_loss_marker(names_, files_.damage());
-  files_.backlog().is_saved = names_.contains(log::backlog_marker);
-  if (files_.backlog().is_saved) files_.backlog().open();
+  if (names_.contains(log::backlog_marker)) co_await load_backlog(environment_.disk, files_);
   CO_TRY(const auto saved, co_await read_epoch_checkpoint(environment_.disk, files_, names_));
   if (saved) epochs_ = saved_epochs_ = *saved;
   CO_TRY(co_await read_segments());

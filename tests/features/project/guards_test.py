@@ -57,6 +57,8 @@ GUARDS = {
     "RST10": Guard("an oversized backlog is compacted below the dirty ratio too", "storage", "Backlog.*_RST10"),
     "RST11": Guard("the first copy of a replica is a backlog", "storage", "Backlog.*_RST11"),
     "RST13": Guard("retention does not wait for a backlog that has wholly expired", "storage", "Backlog.*_RST13"),
+    "RST14": Guard("an oversized backlog in the active segment is compacted too", "storage", "Backlog.*_RST14"),
+    "RST15": Guard("the tombstones of a backlog do not count towards `retention.bytes`", "storage", "Backlog.*_RST15"),
     "RST12": Guard("a restore does not apply a retention limit that was just lowered", "backup", "RestoreRetention.*_RST12"),
     "B6": Guard("a transaction's offsets count only after its commit", "backup", "Backup.*_B6"),
     "B7": Guard("the packs of an interrupted writer are not used", "backup", "Backup.*_B7"),
@@ -430,6 +432,7 @@ GUARDS = {
     "K12": Guard("the cleaner detects a clean point that skips a tombstone", "storage", "Tombstones.*_K12"),
     "K13": Guard("the cleaner detects a missing transaction index", "storage", "AbortedRecords.*_K13"),
     "K14": Guard("a follower does not truncate to an unknown offset", "replication", "Truncation.*_K14"),
+    "K15": Guard("retention follows a cleaning that is due", "storage", "Cleaner.*_K15"),
 }
 
 

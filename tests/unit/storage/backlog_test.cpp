@@ -5,7 +5,7 @@
 
 namespace cairn::storage::testing::backlog_test {
 
-/// Each segment has one record, and retention.bytes is the size of two.
+/// Each segment has one record, and retention.bytes is the size of two. The key - is a tombstone.
 class Backlog : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -15,7 +15,6 @@ class Backlog : public ::testing::Test {
     start();
   }
   void start() {
-    stage.environment().has_cleaner = [this](const PartitionLog&) { return has_cleaner; };
     ASSERT_TRUE(stage.open());
     stage.log()->set_high_watermark(stage.log()->log_end());
   }
@@ -42,16 +41,19 @@ class Backlog : public ::testing::Test {
   void restore(std::string_view keys) {
     set_importing(true);
     for (const char& key : keys) {
-      Bytes batch = batch_at_end({&key, 1});
-      const LeaderAppend append{.batches = batch, .leader_epoch = Epoch(1), .is_import = true};
-      ASSERT_TRUE(stage.run(stage.log()->append_as_leader(append)));
+      import_record({&key, 1});
       roll();
     }
     set_importing(false);
   }
+  void import_record(std::string_view key) {
+    Bytes batch = batch_at_end(key);
+    const LeaderAppend append{.batches = batch, .leader_epoch = Epoch(1), .is_import = true};
+    ASSERT_TRUE(stage.run(stage.log()->append_as_leader(append)));
+  }
   Bytes batch_at_end(std::string_view key) {
     record::BatchBuilder builder({.base_offset = stage.log()->log_end(), .leader_epoch = Epoch(1)});
-    builder.append(1'000, as_bytes(key), as_bytes("1"));
+    builder.append(1'000, as_bytes(key), key == "-" ? record::OptionalBytes() : as_bytes("1"));
     return builder.build();
   }
   void set_importing(bool is_importing) {
@@ -70,7 +72,6 @@ class Backlog : public ::testing::Test {
   bool retention_deletes() { return stage.run(stage.log()->delete_old_segments()).value() > 0; }
 
   Stage stage;
-  bool has_cleaner = true;
 };
 
 TEST_F(Backlog, has_no_records_of_producers_even_after_a_restart) {
@@ -116,6 +117,29 @@ TEST_F(Backlog, is_deleted_once_later_records_fill_the_limit_RST13) {
   EXPECT_FALSE(stage.exists("cairn-backlog"));
 }
 
+TEST_F(Backlog, has_tombstones_that_do_not_count_until_they_expire_RST15) {
+  stage.options.cleaning.delete_retention_ms = 0;
+  stage.options.roll.segment_bytes = 100;  // the cleaner merges no segments
+  restore("ab-");
+  produce("b");
+  clean();
+  crash();
+  stage.log()->set_clean_point(Offset(4));
+  stage.options.retention.retention_bytes += 1;
+  stage.log()->configure(stage.options);
+  EXPECT_FALSE(retention_deletes());
+  produce("b");
+  clean();
+  EXPECT_FALSE(retention_deletes());
+  EXPECT_FALSE(stage.exists("cairn-backlog"));
+}
+
+TEST_F(Backlog, is_open_if_its_file_is_invalid) {
+  for (const char* text : {"", "7", "7 x", "-1 0\n"})
+    EXPECT_EQ(log::Backlog::decode(text).end(), Offset(INT64_MAX)) << text;
+  EXPECT_EQ(log::Backlog::decode("7 12\n").encode(), "7 12\n");
+}
+
 TEST_F(Backlog, is_the_first_copy_of_a_replica_RST11) {
   replicate("aaa", Offset(4));
   EXPECT_FALSE(retention_deletes());
@@ -145,10 +169,16 @@ TEST_F(Backlog, does_not_delay_deletions_below_the_log_start) {
   EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 1U);
 }
 
-TEST_F(Backlog, does_not_delay_retention_without_a_working_cleaner) {
-  restore("aaa");
-  has_cleaner = false;
-  EXPECT_TRUE(retention_deletes());
+TEST_F(Backlog, leaves_the_active_segment_if_that_exceeds_the_limit_RST14) {
+  restore("b");
+  clean();
+  set_importing(true);
+  for (int i = 0; i < 3; ++i) import_record("a");
+  set_importing(false);
+  stage.log()->set_high_watermark(stage.log()->log_end());
+  EXPECT_FALSE(retention_deletes());
+  clean();
+  EXPECT_FALSE(retention_deletes());
 }
 
 TEST_F(Backlog, does_not_delay_retention_if_the_settings_rule_out_a_cleaning) {

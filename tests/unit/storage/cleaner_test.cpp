@@ -258,7 +258,7 @@ TEST(Cleaner, puts_a_log_off_when_there_is_no_space) {
 /// Log directories with a few compacted partitions.
 class Cluster {
  public:
-  Cluster() {
+  explicit Cluster(bool runs_cleaner = false) {
     options_.paths = {"/data"};
     options_.metadata_path = "/data";
     options_.config.recovery_threads_per_dir = 1;
@@ -267,7 +267,7 @@ class Cluster {
             options_.config.flush_start_offset_checkpoint_interval =
                 options_.config.high_watermark_checkpoint_interval =
                     options_.config.producer_id_expiration_check_interval = std::chrono::hours(1);
-    options_.cleaner.enabled = false;  // the test says when
+    options_.cleaner.enabled = runs_cleaner;  // otherwise the test says when
     start();
   }
   ~Cluster() { stop(); }
@@ -295,6 +295,7 @@ class Cluster {
     return *made;
   }
   Cleaner& cleaner() { return directories_->cleaner(); }
+  void apply_retention() { stage.run(directories_->apply_retention()); }
   bool clean_one() { return stage.run(cleaner().clean_one()); }
   std::string checkpoint() {
     const auto content = stage.machine().content("/data/cleaner-offset-checkpoint");
@@ -397,6 +398,27 @@ TEST(Cleaner, deletes_by_age_what_it_has_compacted) {
   ASSERT_TRUE(cluster.stage.run(log->delete_old_segments()));
   EXPECT_EQ(log->log_start(), Offset(6));
   EXPECT_FALSE(cluster.clean_one());
+}
+
+TEST(Cleaner, precedes_the_retention_of_a_log_that_is_due_K15) {
+  using namespace std::chrono_literals;
+  Cluster cluster(/*runs_cleaner=*/true);
+  LogOptions options = compacted();
+  options.deletes_by_policy = true;
+  options.retention = {.retention_ms = -1, .retention_bytes = 100};
+  const auto shrinks = cluster.log("shrinks", options), moves = cluster.log("moves", options);
+  options.retention.retention_bytes = 0;
+  const auto expires = cluster.log("expires", options);
+  cluster.stage.world().run_for(1s);
+  for (const auto& log : {shrinks, moves, expires}) fill(cluster.stage, log);
+  moves->files().set_moving(true);
+  cluster.apply_retention();
+  cluster.stage.world().run_for(1min);
+  EXPECT_EQ(shrinks->clean_point(), Offset(6));
+  EXPECT_EQ(shrinks->log_start(), Offset(0));
+  EXPECT_EQ(moves->log_start(), Offset(0));
+  EXPECT_EQ(expires->log_start(), Offset(6));
+  moves->files().set_moving(false);
 }
 
 TEST(Cleaner, sets_a_damaged_log_aside_and_goes_on_with_others_L33) {
