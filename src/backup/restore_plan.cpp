@@ -160,7 +160,7 @@ Result<> plan_topics(const RestoreRequest& request, const Point& point, const Ta
   return {};
 }
 
-void plan_offsets(const Point& point, RestorePlan& plan) {
+void plan_offsets(const Point& point, std::int64_t advance, RestorePlan& plan) {
   std::map<std::string_view, const PlannedTopic*> planned;
   for (const PlannedTopic& topic : plan.topics) planned[topic.source] = &topic;
   std::set<std::string> lowered;
@@ -177,7 +177,8 @@ void plan_offsets(const Point& point, RestorePlan& plan) {
       return;
     }
     if (offset.offset > copy->second.end) lowered.insert(group);
-    offset.offset = std::min(offset.offset, copy->second.end);
+    // Retention may delete the copy's records before a group that has read them all continues.
+    if (offset.offset >= copy->second.end) offset.offset = copy->second.end + advance;
     // An offset from OffsetFetch comes first, and is newer than one from the log.
     to[group].try_emplace({topic->second->target, partition.partition}, std::move(offset));
   };
@@ -408,7 +409,7 @@ Result<RestorePlan> plan_restore(const RestoreRequest& request, const Point& poi
   TRY(check_selection(request, point));
   TRY(plan_topics(request, point, target, plan));
   plan_gaps(request, point, plan);
-  plan_offsets(point, plan);
+  plan_offsets(point, request.advance, plan);
   TRY(leave_out_active_groups(request, target, plan));
   add_notes(request, point, plan);
   return plan;

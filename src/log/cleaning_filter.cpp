@@ -110,10 +110,15 @@ Result<BatchFilter::Fate> BatchFilter::clean(const BatchView& batch, Bytes& to) 
   const std::size_t before = to.size();
   kept_tombstone_bytes_ = 0;
   TRY(const Fate fate, filter(batch, to));
-  if (kept_tombstone_bytes_ == 0 || batch.base_offset() >= round_.backlog_end) return fate;
+  if (kept_tombstone_bytes_ == 0) return fate;
   std::uint64_t kept_bytes = 0;
   for (const Kept& kept : kept_) kept_bytes += kept.bytes.size();
-  counts_.backlog_tombstone_bytes += (to.size() - before) * kept_tombstone_bytes_ / kept_bytes;
+  const std::uint64_t share = (to.size() - before) * kept_tombstone_bytes_ / kept_bytes;
+  if (batch.base_offset() < round_.backlog_end) {
+    counts_.backlog_tombstone_bytes += share;
+  } else if (round_.keeps_expired && batch.delete_horizon().value_or(INT64_MAX) <= round_.now_ms) {
+    counts_.overdue_tombstone_bytes += share;
+  }
   return fate;
 }
 

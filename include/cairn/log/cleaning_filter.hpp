@@ -68,8 +68,9 @@ struct CleaningRound {
 struct CleaningCounts {
   std::uint64_t bytes_read = 0, bytes_kept = 0;
   std::uint64_t records_read = 0, records_kept = 0;
-  std::uint64_t records_without_key = 0;  // they do not belong here and go
+  std::uint64_t records_without_key = 0;      // they do not belong here and go
   std::uint64_t backlog_tombstone_bytes = 0;  // their share of the kept batches
+  std::uint64_t overdue_tombstone_bytes = 0;  // the same for later ones that keeps_expired keeps
 };
 
 class BatchFilter {
@@ -114,7 +115,7 @@ class BatchFilter {
   LastOfProducers producers_;
   CleaningCounts counts_;
   std::optional<Offset> removal_end_, first_new_tombstone_end_;
-  std::vector<Kept> kept_;  // of the batch at hand
+  std::vector<Kept> kept_;                  // of the batch at hand
   std::uint64_t kept_tombstone_bytes_ = 0;  // of those, as encoded
 };
 

@@ -84,6 +84,13 @@ class LogFiles {
   bool has_dirty_backlog() const {
     return std::max(first_base(), clean_point_.value_or(no_offset)) < backlog_.end();
   }
+  /// Tombstones that Kafka, or the log's origin, would have removed. Retention does not count them.
+  std::int64_t uncounted_bytes() const {
+    return backlog_.tombstone_bytes() + overdue_tombstone_bytes_;
+  }
+  void set_overdue_tombstone_bytes(std::int64_t bytes) { overdue_tombstone_bytes_ = bytes; }
+  bool is_being_cleaned() const { return is_being_cleaned_; }
+  void set_being_cleaned(bool is_cleaned) { is_being_cleaned_ = is_cleaned; }
   RetentionTurn& retention_turn() { return retention_turn_; }
   /// For retention and the cleaner to write to. Most logs never have one, so it is created on use.
   status::LastCleanups& last_cleanups() const;
@@ -157,6 +164,8 @@ class LogFiles {
   mutable std::unique_ptr<status::LastCleanups> last_cleanups_;
   LogDamage damage_;
   RemoteExtent remote_;
+  std::int64_t overdue_tombstone_bytes_ = 0;  // kept for a replica that is behind; not stored
+  bool is_being_cleaned_ = false;
   RetentionTurn retention_turn_ = RetentionTurn::own;
   bool moving_ = false;
 };

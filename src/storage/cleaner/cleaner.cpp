@@ -116,7 +116,8 @@ runtime::Task<> Cleaner::work() {
     if (!co_await threads_->take(shard_)) co_return;
     if (deferred.empty()) {
       deferred.swap(environment_.deferred_retention);
-      deferred_until = environment_.clock.now() + std::min<Duration>(options_.backoff, longest_deferral);
+      deferred_until =
+          environment_.clock.now() + std::min<Duration>(options_.backoff, longest_deferral);
     }
     const bool cleaned = co_await clean_one();
     co_await threads_->give_back(shard_);
@@ -164,7 +165,9 @@ runtime::Task<bool> Cleaner::clean_one() {
     std::erase(in_progress_, dirtiest.log);
     co_return may_clean;
   }
+  dirtiest.log->files().set_being_cleaned(true);
   const auto report = co_await clean_log(environment_, dirtiest.log, options_, throttle_);
+  dirtiest.log->files().set_being_cleaned(false);
   std::erase(in_progress_, dirtiest.log);
   if (report) {
     note(dirtiest.log, *report);

@@ -141,7 +141,7 @@ runtime::Task<Result<CleaningReport>> CleaningRun::run(log::CleaningRange range)
   if (done && range.first_dirty < range.first_uncleanable) {
     done = co_await collect_keys(range);
     if (done) done = co_await clean_groups(range);
-    if (done) done = co_await save_backlog_tombstones();
+    if (done) done = co_await note_tombstones();
     if (done) done = check_unchanged();  // a cut has lowered it
     if (done) log_->set_clean_point(report_.to);
     if (done) done = co_await update_segment_list(environment_.disk, log_->files());
@@ -158,7 +158,9 @@ runtime::Task<Result<CleaningReport>> CleaningRun::run(log::CleaningRange range)
 }
 
 /// Precedes the new clean point, which ends a backlog that has no tombstones.
-runtime::Task<Result<>> CleaningRun::save_backlog_tombstones() {
+runtime::Task<Result<>> CleaningRun::note_tombstones() {
+  log_->files().set_overdue_tombstone_bytes(
+      static_cast<std::int64_t>(report_.counts.overdue_tombstone_bytes));
   log::Backlog& backlog = log_->files().backlog();
   if (!backlog.exists() || MUTANT("RST15")) co_return Result<>();
   backlog.set_tombstone_bytes(static_cast<std::int64_t>(report_.counts.backlog_tombstone_bytes));
@@ -313,7 +315,7 @@ runtime::Task<Result<>> CleaningRun::clean_groups(log::CleaningRange range) {
                            .now_ms = now_ms,
                            .delete_retention_ms = delay + step,
                            .keeps_expired = has_replica_behind() && !MUTANT("M3"),
- .backlog_end = log_->files().backlog().end()},
+                           .backlog_end = log_->files().backlog().end()},
                           transactions_);
   CO_TRY(auto producers, co_await last_of_producers(range.first_uncleanable));
   filter.set_producers(std::move(producers));

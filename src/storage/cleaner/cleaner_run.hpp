@@ -46,7 +46,7 @@ class CleaningRun {
                                        CleanedSegment& cleaned);
   Result<bool> copy_batches(SegmentWalk& walk, log::BatchFilter& filter, CleanedSegment& cleaned,
                             std::uint32_t index_interval, std::size_t write_bytes);
-  runtime::Task<Result<>> save_backlog_tombstones();
+  runtime::Task<Result<>> note_tombstones();
   Result<> check_clean_point(const log::BatchFilter& filter);
   bool has_replica_behind() const;
   runtime::Task<Result<>> swap_in(const Segments& group, CleanedSegment& cleaned);

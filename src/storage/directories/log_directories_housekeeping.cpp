@@ -27,6 +27,23 @@ runtime::Task<> for_each_log(LogRow logs, std::function<void(PartitionLog&)> loo
   }
 }
 
+runtime::Task<> delete_expired_segments(LogRow logs,
+                                        std::function<void(const PartitionLog&)> tell_retained) {
+  std::size_t looked_at = 0;
+  for (const auto& log : logs) {
+    if (++looked_at % logs_before_yield == 0) co_await runtime::let_others();
+    if (!log->healthy()) continue;
+    const Offset start = log->log_start();
+    const auto deleted = co_await log->delete_old_segments();
+    if (log->log_start() != start && tell_retained) tell_retained(*log);
+    if (!log->usable()) continue;  // removed meanwhile, or its directory has reported the failure
+    if (!deleted && !has_cause(deleted.error(), Cause::no_space)) {  // a full disk is reported once
+      logging::warn("retention failed: partition={} cause={}", log->partition(),
+                    deleted.error().why);
+    }
+  }
+}
+
 /// Runs `work` after `first`, and then at intervals of `every`. As in Kafka, it runs only once if
 /// `every` is zero or less.
 runtime::Task<> repeat(runtime::Clock& clock, std::chrono::milliseconds first,
@@ -132,19 +149,7 @@ runtime::Task<> LogDirectories::apply_retention() {
 }
 
 runtime::Task<> LogDirectories::apply_retention_to(LogRow logs) {
-  std::size_t looked_at = 0;
-  for (const auto& log : logs) {
-    if (++looked_at % logs_before_yield == 0) co_await runtime::let_others();
-    if (!log->healthy()) continue;
-    const Offset start = log->log_start();
-    const auto deleted = co_await log->delete_old_segments();
-    if (log->log_start() != start && tell_retained_) tell_retained_(*log);
-    if (!log->usable()) continue;  // removed meanwhile, or its directory has reported the failure
-    if (!deleted && !has_cause(deleted.error(), Cause::no_space)) {  // a full disk is reported once
-      logging::warn("retention failed: partition={} cause={}", log->partition(),
-                    deleted.error().why);
-    }
-  }
+  return delete_expired_segments(std::move(logs), tell_retained_);
 }
 
 /// Detects a removed directory, whose open files would still accept writes and lose them. A full

@@ -60,6 +60,14 @@ runtime::Task<Result<std::int64_t>> age_of_segment(const PartitionLog& log, std:
   const LogFiles::Segments& segments = log.files().segments();
   Segment& segment = *segments[index];
   std::int64_t own = no_timestamp;
+  // The cleaner has emptied it. Its offsets stay valid for groups until the next records expire.
+  if (segment.size == 0 && !log.damage().range_at(segment.base_offset)) {
+    const auto later =
+        std::ranges::find_if(segments.begin() + static_cast<std::ptrdiff_t>(index), segments.end(),
+                             [](const auto& one) { return one->size > 0; });
+    Segment& dated = later == segments.end() ? segment : **later;
+    co_return co_await dated.age_timestamp(log.files().directory(), kept_from);
+  }
   if (segment.size > 0) {
     CO_TRY(own, co_await segment.age_timestamp(log.files().directory(), kept_from));
     if (own >= kept_from || !has_unknown_age(log, segment) || MUTANT("SEG13")) co_return own;
@@ -102,7 +110,7 @@ runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log,
   const config::TopicTiering tiering = log.options().tiering;
   log::RetentionLimits limits = retention_limits_of(log.options());
   if (std::int64_t& bytes = limits.retention_bytes; bytes >= 0)
-    bytes += std::min(log.files().backlog().tombstone_bytes(), INT64_MAX - bytes);
+    bytes += std::min(log.files().uncounted_bytes(), INT64_MAX - bytes);
   const std::int64_t now_ms = log.environment().retention_time_ms();
   // Without uploads, a deletion moves the partition's start, so older remote records expire first.
   const bool has_older_remote = tiering.is_enabled && tiering.is_copy_disabled &&
@@ -113,8 +121,10 @@ runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log,
   std::vector<log::SegmentAge> ages;
   for (const auto& segment : log.files().segments()) {
     const std::uint64_t doubtful = std::min(segment->damage.doubtful_bytes, segment->size);
-    const bool has_age =
-        segment->size > 0 || (log.damage().range_at(segment->base_offset) && !MUTANT("X8"));
+    const bool is_emptied =
+        log.files().is_compacted() && segment != log.files().segments().back() && !MUTANT("K16");
+    const bool has_age = segment->size > 0 || is_emptied ||
+                         (log.damage().range_at(segment->base_offset) && !MUTANT("X8"));
     ages.push_back({.base_offset = segment->base_offset,
                     .size = static_cast<std::int64_t>(segment->size - doubtful),
                     .largest_timestamp = has_age ? unread : no_timestamp});
@@ -221,6 +231,8 @@ runtime::Task<Result<log::Retention>> PartitionLog::Retention::due_beside_cleane
 
 runtime::Task<Result<bool>> PartitionLog::Retention::awaits_cleaning(log::Retention retention) {
   log::Backlog& backlog = log_.files_.backlog();
+  // Segments below the log start go first, because their ages may stop the cleaner.
+  if (retention.reason == log::RetentionReason::log_start && backlog.exists()) co_return true;
   // The cleaner never takes the active segment, whose overwritten records would cost live ones.
   const bool has_active_backlog =
       std::min(backlog.end(), log_.log_end_) > log_.active().base_offset;
@@ -228,8 +240,11 @@ runtime::Task<Result<bool>> PartitionLog::Retention::awaits_cleaning(log::Retent
     CO_TRY(co_await log_.roll_active(log_.log_end_));
   }
   CO_TRY(const log::CleaningRange range, co_await settled_cleaning_range(log_));
-  if (!range.precedes_retention(options_->cleaning, retention.log_start))
-    co_return range.is_due(options_->cleaning) && defer_to_cleaner();
+  const bool blocks_producers = log_.health_->refuses_clients() && log_.log_end_ > backlog.end();
+  if (blocks_producers || !range.precedes_retention(options_->cleaning, retention.log_start)) {
+    const bool is_due = range.is_due(options_->cleaning) || log_.files_.is_being_cleaned();
+    co_return is_due&& defer_to_cleaner();
+  }
   if (!std::exchange(backlog.is_announced, true)) {
     logging::info("retention waits for the compaction of restored or copied records: partition={}",
                   log_.partition_);

@@ -37,8 +37,10 @@ def test_the_position_reaches_the_log_end(node, cli, backup, target, advance):
             assert owner.end(topic != "aborted") == 0
             wait_for_records(lambda topic=topic: bounds(cli, topic) == [(0, 2)], "the marker")
     cli("topic", "trim", "markers", "--before", 1)
+    cli("group", "reset", "done", "--topic", "markers", "--to", "end")
     backup.once()
     target("restore", backup.url, "--advance", advance)
+    assert target.json("group", "describe", "done")[0]["partitions"][0]["committed"] == 2 + advance
     for topic, expected in VALUES.items():
         end = bounds(cli, topic)[0][1] + advance
         for isolation in ("read_committed", "read_uncommitted"):

@@ -433,6 +433,7 @@ GUARDS = {
     "K13": Guard("the cleaner detects a missing transaction index", "storage", "AbortedRecords.*_K13"),
     "K14": Guard("a follower does not truncate to an unknown offset", "replication", "Truncation.*_K14"),
     "K15": Guard("retention follows a cleaning that is due", "storage", "Cleaner.*_K15"),
+    "K16": Guard("a segment that compaction has emptied does not expire before the next records", "storage", "Backlog.*_K16"),
 }
 
 

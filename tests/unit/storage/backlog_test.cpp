@@ -134,6 +134,41 @@ TEST_F(Backlog, has_tombstones_that_do_not_count_until_they_expire_RST15) {
   EXPECT_FALSE(stage.exists("cairn-backlog"));
 }
 
+TEST_F(Backlog, keeps_its_offsets_if_compaction_empties_its_first_segments_K16) {
+  stage.options.roll.segment_bytes = 100;  // the cleaner merges no segments
+  const std::int64_t age_ms = stage.environment().retention_time_ms() - 1'000;
+  stage.options.retention = {.retention_ms = age_ms + 500, .retention_bytes = -1};
+  restore("aaa");
+  clean();
+  ASSERT_EQ(stage.log()->files().describe_cleanup().oldest_size, 0);
+  EXPECT_FALSE(retention_deletes());
+  stage.world().run_for(std::chrono::seconds(1));
+  EXPECT_TRUE(retention_deletes());
+  EXPECT_EQ(stage.log()->log_start(), Offset(3));
+}
+
+TEST_F(Backlog, delays_retention_on_a_full_disk_only_until_it_has_later_records) {
+  restore("aaaa");
+  stage.health().refuse_clients(stage.process().clock().now());
+  EXPECT_FALSE(retention_deletes());
+  replicate("b", Offset(4));
+  EXPECT_TRUE(retention_deletes());
+}
+
+TEST_F(Backlog, is_not_needed_to_spare_the_tombstones_of_a_replica_that_is_behind) {
+  stage.environment().has_replica_behind = [](const PartitionLog&) { return true; };
+  stage.options.cleaning.delete_retention_ms = 0;
+  stage.options.roll.segment_bytes = 100;
+  stage.options.retention.retention_bytes += 1;
+  stage.log()->configure(stage.options);
+  produce("a");
+  replicate("-", Offset(0));
+  clean();
+  produce("b");
+  clean();
+  EXPECT_FALSE(retention_deletes());
+}
+
 TEST_F(Backlog, is_open_if_its_file_is_invalid) {
   for (const char* text : {"", "7", "7 x", "-1 0\n"})
     EXPECT_EQ(log::Backlog::decode(text).end(), Offset(INT64_MAX)) << text;
