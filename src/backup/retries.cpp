@@ -4,6 +4,7 @@
 
 #include <cairn/backup/retries.hpp>
 #include <cairn/base/assert.hpp>
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/mutant.hpp>
 
 namespace cairn::backup {
@@ -12,7 +13,7 @@ Duration Retries::Damping::note(Instant now) {
   constexpr Duration shortest = std::chrono::seconds(10), longest = std::chrono::hours(1);
   if (last && now - *last >= std::chrono::days(1)) next = {};
   last = now;
-  return std::exchange(next, std::clamp(6 * next, shortest, longest));
+  return std::exchange(next, clamp_value(6 * next, shortest, longest));
 }
 
 Duration Retries::note_loss(Instant now) {

@@ -2,6 +2,7 @@
 #include "copier.hpp"
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/clamp.hpp>
 
 #include "gather.hpp"
 
@@ -100,7 +101,7 @@ Task<Result<>> Copier::run(Pass pass) {
                                  .selection = options_.selection.words()};
     CO_TRY(co_await store_point(std::move(progress)));
     saved = advanced = clock().now();
-    progress_interval_ = std::clamp<Duration>(2 * progress_interval_, 1s, usual_progress_interval);
+    progress_interval_ = clamp_value<Duration>(2 * progress_interval_, 1s, usual_progress_interval);
   }
   give_up(pass);
   co_return Result<>();
@@ -175,8 +176,8 @@ Task<bool> Copier::fetch_from(Pass& pass, std::deque<TopicPartition>& queue) {
   for (; !queue.empty() && wishes.size() < most; queue.pop_front())
     wishes.push_back(wish_for(pass, queue.front()));
   const std::int32_t bytes =
-      std::clamp(bytes_in_flight / static_cast<std::int32_t>(pass.queues.size()), smallest_fetch,
-                 largest_fetch);
+      clamp_value(bytes_in_flight / static_cast<std::int32_t>(pass.queues.size()), smallest_fetch,
+                  largest_fetch);
   const Result<FetchResult> result = co_await source_.fetch(pass.view, wishes, bytes);
   if (!result) {
     compared_.erase(broker);

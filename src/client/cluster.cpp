@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/client/cluster.hpp>
@@ -186,7 +187,7 @@ runtime::Task<> Cluster::look_for_overdue() {
     }
     const Duration overdue = now() - first;
     const Duration pause =
-        std::clamp(overdue < Duration::zero() ? -overdue : overdue / 8, shortest, longest);
+        clamp_value(overdue < Duration::zero() ? -overdue : overdue / 8, shortest, longest);
     co_await shard_.clock().sleep_for(pause);
   }
 }

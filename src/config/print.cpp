@@ -18,6 +18,15 @@ struct Line {
   bool honoured = true;
 };
 
+/// Users attach the output to reports.
+void hide_user_of_url(std::string& value) {
+  const std::size_t scheme = value.find("://");
+  if (scheme == std::string::npos) return;
+  const std::size_t first = scheme + 3;
+  const std::size_t at = value.substr(0, value.find('/', first)).rfind('@');
+  if (at != std::string::npos && at > first) value.replace(first, at - first, "[hidden]");
+}
+
 Line line_of(const ServerConfig& server, const Option& option, std::string_view key) {
   Line line{.key = std::string(key), .value = {}, .where = {}, .honoured = {}};
   line.honoured = option.effect == Effect::honoured;
@@ -27,6 +36,7 @@ Line line_of(const ServerConfig& server, const Option& option, std::string_view 
     line.where = setting->where;
   }
   if (option.sensitive() && line.value) line.value = "[hidden]";
+  if (key.ends_with(".url") && line.value) hide_user_of_url(*line.value);
   return line;
 }
 

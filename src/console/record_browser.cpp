@@ -3,6 +3,7 @@
 
 #include <deque>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/display.hpp>
 #include <cairn/base/text.hpp>
 
@@ -194,7 +195,7 @@ class Round {
     Offset& cursor = browsing_.cursor.at(log.partition.partition);
     if (scan.next < std::min(cursor, log.end)) {
       if (scan.next <= from) return false;
-      stretch.window = std::clamp<std::int64_t>((scan.next - from) / 2, 1, cursor - scan.next);
+      stretch.window = clamp_value<std::int64_t>((scan.next - from) / 2, 1, cursor - scan.next);
       has_narrowed_ = true;
       return false;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/config/remote_storage.hpp>
 #include <cairn/controller/controller.hpp>
@@ -264,7 +265,7 @@ Task<protocol::ElectLeadersResponse> Controller::elect_leaders(
     protocol::ElectLeadersRequest request) {
   using namespace std::chrono_literals;
   // The response must arrive before a client's request.timeout.ms.
-  const Duration limit = std::clamp<Duration>(request.timeout_ms * 1ms, 1s, 15s);
+  const Duration limit = clamp_value<Duration>(request.timeout_ms * 1ms, 1s, 15s);
   const Instant deadline = core_->now() + limit;
   metadata::ElectionProgress progress;
   auto decide = [&](const Image& image) {

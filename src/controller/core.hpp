@@ -15,6 +15,7 @@
 #include <optional>
 
 #include <cairn/controller/controller.hpp>
+#include <cairn/metadata/batches.hpp>
 #include <cairn/metadata/brokers.hpp>
 #include <cairn/metadata/decision.hpp>
 #include <cairn/metadata/implementation.hpp>
@@ -214,6 +215,8 @@ runtime::Task<typename Request::Response> Controller::Core::perform(const Reques
   const Result<> room = co_await room_in_outbox();
   if (!room) co_return error_response(request, room.error());
   metadata::Decision<typename Request::Response> decision = decide(latest());
+  if (const Result<> fits = metadata::check_encodable(decision.records); !fits)
+    co_return error_response(request, fits.error());
   if (!decision.records.empty()) enqueue(std::move(decision.records));
   // An answer without records waits too: for the commit of what it saw.
   const MetadataTimeline::Basis basis = timeline.basis();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/log.hpp>
 
 #include "core.hpp"
@@ -218,14 +219,14 @@ runtime::Task<Result<>> Controller::Core::reply(raft::Reply reply) {
   if (auto* fetch = std::get_if<raft::FetchResponse>(&reply.response); fetch && fetch->read_from) {
     const auto& request = std::get<raft::FetchRequest>(question.request);
     const auto most =
-        static_cast<std::size_t>(std::clamp(request.max_bytes, 1, config.quorum.fetch_max_bytes));
+        static_cast<std::size_t>(clamp_value(request.max_bytes, 1, config.quorum.fetch_max_bytes));
     CO_TRY(question.records, co_await log.read_raw(*fetch->read_from, most));
   }
   auto* part = std::get_if<raft::FetchSnapshotResponse>(&reply.response);
   if (part != nullptr && part->error == ErrorCode::none) {
     const auto& request = std::get<raft::FetchSnapshotRequest>(question.request);
     const auto most = static_cast<std::size_t>(
-        std::clamp(request.max_bytes, 1, config.quorum.fetch_snapshot_max_bytes));
+        clamp_value(request.max_bytes, 1, config.quorum.fetch_snapshot_max_bytes));
     auto read = co_await log.read_part(request.snapshot, request.position, most);
     if (read) {
       part->size = read->size;

@@ -3,6 +3,7 @@
 // findings about records that stay much longer than its settings suggest.
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/mutant.hpp>
 
 #include "examination.hpp"
@@ -15,7 +16,7 @@ using status::Cleanup;
 constexpr std::int64_t century_ms = std::int64_t{100} * 365 * 24 * 3600 * 1000;
 
 std::string time_text(std::int64_t ms) {
-  return human_duration(std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, century_ms)));
+  return human_duration(std::chrono::milliseconds(clamp_value<std::int64_t>(ms, 0, century_ms)));
 }
 
 std::string size_text(std::int64_t bytes) { return human_bytes(static_cast<double>(bytes)); }
@@ -192,7 +193,7 @@ class CleanupRules {
 
   bool is_in_future(std::int64_t timestamp, std::int64_t retention_ms) const {
     constexpr std::int64_t minute_ms = 60'000, hour_ms = 60 * minute_ms;
-    return retention_ms >= 0 && timestamp > now_ + std::clamp(retention_ms, minute_ms, hour_ms);
+    return retention_ms >= 0 && timestamp > now_ + clamp_value(retention_ms, minute_ms, hour_ms);
   }
 
   void add_future_timestamp(const Cleanup& log, std::string_view segment, std::int64_t timestamp) {

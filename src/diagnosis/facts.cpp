@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/diagnosis/facts.hpp>
 
@@ -126,7 +127,7 @@ Duration Facts::age(std::int64_t timestamp, BrokerId by) const {
   const std::int64_t now =
       to_timestamp(taken) + (reporter == nullptr ? 0 : reporter->clock_ahead_ms);
   // Producers choose timestamps freely, and a Duration holds only about 290 years.
-  return std::chrono::milliseconds(now - std::clamp(timestamp, now - century_ms, now));
+  return std::chrono::milliseconds(now - clamp_value(timestamp, now - century_ms, now));
 }
 
 double Facts::rate(std::int64_t change) const {

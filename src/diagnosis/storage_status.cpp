@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/diagnosis/storage_status.hpp>
 
 #include "examination.hpp"
@@ -118,7 +119,7 @@ std::string describe_ignored_step(const status::IgnoredStep& step) {
   const auto text = [](std::int64_t ms) {
     constexpr std::chrono::milliseconds century = std::chrono::years(100);
     return human_duration(
-        std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, century.count())));
+        std::chrono::milliseconds(clamp_value<std::int64_t>(ms, 0, century.count())));
   };
   if (step.kind == "unconfirmed") {
     return fmt::format("waits up to {} more for another broker to confirm its clock",

@@ -3,6 +3,7 @@
 #include <span>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/clamp.hpp>
 #include <cairn/log/offset_map.hpp>
 
 namespace cairn::log {
@@ -63,7 +64,7 @@ void OffsetMap::allocate(std::size_t slots) {
 
 std::size_t OffsetMap::capacity_of(std::size_t slots) const {
   const double filled = static_cast<double>(slots) * load_factor_;
-  return std::clamp<std::size_t>(static_cast<std::size_t>(filled), 1, slots - 1);
+  return clamp_value<std::size_t>(static_cast<std::size_t>(filled), 1, slots - 1);
 }
 
 void OffsetMap::grow() {

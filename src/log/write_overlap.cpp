@@ -4,6 +4,7 @@
 #include <numeric>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/write_overlap.hpp>
 
@@ -40,7 +41,7 @@ void WriteDepth::decide(Times window) {
   // Overlapping writes cannot raise the latency, or a queue would justify a deeper one.
   const Duration latency = std::min(single_.median, window.median);
   const auto worthwhile = static_cast<int>(
-      std::clamp<Duration::rep>(latency / limits_.write_interval, 1, most_overlapping_writes));
+      clamp_value<Duration::rep>(latency / limits_.write_interval, 1, most_overlapping_writes));
   ++calm_windows_;
   if (depth_ < worthwhile) {
     if (calm_windows_ >= windows_before_rise_) change_to(std::min(2 * depth_, worthwhile));

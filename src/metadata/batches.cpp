@@ -35,6 +35,16 @@ std::vector<EncodedBatch> encode_batches(std::span<const Record> records, Offset
   return batches;
 }
 
+Result<> check_encodable(std::span<const Record> records) {
+  for (const Record& record : records) {
+    protocol::Writer writer(protocol::Writer::never_splice);
+    std::visit([&](const auto& body) { write(writer, body, record.version); }, record.body);
+    if (!writer.ok())
+      return fail(ErrorCode::invalid_request, "a name or a value is too long for the metadata log");
+  }
+  return {};
+}
+
 bool needs_transaction(std::span<const Record> records) {
   if (records.size() > max_batch_records) return true;
   constexpr std::size_t surely_small = 128;  // most records are far below 1 KiB

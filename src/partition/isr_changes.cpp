@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/metadata/handovers.hpp>
 #include <cairn/partition/isr_changes.hpp>
@@ -62,7 +63,7 @@ Task<> IsrChanges::send_until_settled() {
       wait = Duration::zero();
       continue;
     }
-    wait = std::clamp(wait * 2, first_wait, longest_wait);
+    wait = clamp_value(wait * 2, first_wait, longest_wait);
     if (!co_await shard_.clock().sleep_for(wait)) break;
   }
   sending_ = false;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/required.hpp>
 #include <cairn/runtime/until.hpp>
 #include <cairn/tiering/batches.hpp>
@@ -72,7 +73,7 @@ RemoteOffer RemoteReads::offer(Offset offset, std::size_t max_bytes, storage::Re
   if (max_bytes == 0 || reads_.size() >= most_reads_of_a_partition || logs_.tasks().stopping())
     return {delayed};
   reads_.push_back(std::make_shared<Read>(
-      offset, bound, std::clamp(max_bytes, smallest_remote_read, largest_remote_read), now));
+      offset, bound, clamp_value(max_bytes, smallest_remote_read, largest_remote_read), now));
   logs_.tasks().spawn(run(partition_.shared_from_this(), reads_.back()));
   return {started};
 }

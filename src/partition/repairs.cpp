@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/event_codes.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/partition/repairs.hpp>
@@ -156,8 +157,8 @@ Task<> Repairs::run(Corrupt& corrupt) {
     record_repair_event(shard_, *partition, event_code::repair_failed, repaired.error().message());
     const bool has_removed = !partition->log().damage().removed().ranges.empty();
     partition.reset();
-    backoff = std::clamp(backoff * 2, first_repair_backoff,
-                         has_removed ? longest_removal_backoff : longest_repair_backoff);
+    backoff = clamp_value(backoff * 2, first_repair_backoff,
+                          has_removed ? longest_removal_backoff : longest_repair_backoff);
     co_await corrupt.submitted.wait_until(shard_.clock(), shard_.clock().now() + backoff);
   }
   corrupt.is_running = false;

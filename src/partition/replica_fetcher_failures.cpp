@@ -2,6 +2,7 @@
 // How a fetcher records its failures, reports those that last, and backs off.
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/event_codes.hpp>
 #include <cairn/base/log.hpp>
 
@@ -45,7 +46,7 @@ void ReplicaFetcher::request_failed(std::string_view reason) {
 /// The leader's broker is asked nothing for a while, longer each time.
 void ReplicaFetcher::back_off() {
   const replication::Backoff limits{.limit = group_.config_.replica.fetch_backoff};
-  wait_ = std::clamp(wait_ * 2, std::min(limits.first, limits.limit), limits.limit);
+  wait_ = clamp_value(wait_ * 2, std::min(limits.first, limits.limit), limits.limit);
   retry_at_ = group_.shard_.clock().now() + wait_;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/record/validation.hpp>
 
 #include "record_stream.hpp"
@@ -89,7 +90,8 @@ class TimestampRange {
  private:
   using Limits = std::numeric_limits<std::int64_t>;
   static std::int64_t nearest(__int128 timestamp) {
-    return static_cast<std::int64_t>(std::clamp<__int128>(timestamp, Limits::min(), Limits::max()));
+    return static_cast<std::int64_t>(
+        clamp_value<__int128>(timestamp, Limits::min(), Limits::max()));
   }
 
   std::int64_t earliest_ = Limits::min();

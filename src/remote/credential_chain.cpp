@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/security/url.hpp>
@@ -67,8 +68,8 @@ runtime::Task<Result<FoundCredentials>> CredentialChain::current() {
   // Credentials without an expiry are read again too, because their file may be replaced.
   const std::optional<WallTime> expiry = found_->credentials.expiry;
   const std::chrono::milliseconds left = expiry ? *expiry - clock.wall() : 20min;
-  const auto ahead = std::clamp<std::chrono::milliseconds>(left / 4, shortest_lifetime, 1min);
-  lifetime_ = std::clamp<std::chrono::milliseconds>(left - 15min, ahead, 12h);
+  const auto ahead = clamp_value<std::chrono::milliseconds>(left / 4, shortest_lifetime, 1min);
+  lifetime_ = clamp_value<std::chrono::milliseconds>(left - 15min, ahead, 12h);
   co_return found_;
 }
 

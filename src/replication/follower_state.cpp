@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/replication/follower_state.hpp>
 
@@ -91,7 +92,7 @@ void FollowerState::on_taken(Offset leader_high_watermark, Offset log_end) {
 
 void FollowerState::on_failure(Instant now) {
   caught_up_ = false;
-  wait_ = std::clamp(wait_ * 2, std::min(backoff_.first, backoff_.limit), backoff_.limit);
+  wait_ = clamp_value(wait_ * 2, std::min(backoff_.first, backoff_.limit), backoff_.limit);
   retry_at_ = now + wait_;
 }
 

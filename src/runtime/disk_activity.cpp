@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/runtime/disk_activity.hpp>
 
 namespace cairn::runtime {
@@ -24,7 +25,7 @@ void DiskActivity::Slot::note_written(std::uint64_t bytes) { add_as_only_writer(
 void DiskActivity::Slot::note_flushed(std::uint64_t bytes) { add_as_only_writer(flushed_, bytes); }
 
 void DiskActivity::Slot::note_flush(Duration time) {
-  const Duration bounded = std::clamp<Duration>(time, Duration::zero(), std::chrono::hours(1));
+  const Duration bounded = clamp_value<Duration>(time, Duration::zero(), std::chrono::hours(1));
   const auto microseconds = static_cast<std::uint64_t>(bounded / std::chrono::microseconds(1));
   flushes_[FlushTimes::bucket_of(time)].fetch_add(one_flush + microseconds,
                                                   std::memory_order_relaxed);
@@ -52,7 +53,7 @@ std::uint64_t DiskActivity::written_bytes() const {
 }
 
 void DiskActivity::set_usual_flush_time(Duration time) {
-  const auto limit = std::clamp<Duration>(4 * time, least_response_time, std::chrono::seconds(1));
+  const auto limit = clamp_value<Duration>(4 * time, least_response_time, std::chrono::seconds(1));
   responsive_within_.store(limit, std::memory_order_relaxed);
 }
 

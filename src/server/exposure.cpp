@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/base/version.hpp>
 #include <cairn/broker/request_metrics.hpp>
@@ -103,7 +104,7 @@ class Idleness {
     constexpr Duration least = std::chrono::seconds(1);  // for whoever asks right after another
     if (now - asked_at_ < least) return share_;
     const double passed = to_seconds(now - asked_at_) * static_cast<double>(threads);
-    share_ = std::clamp(1 - (cpu_seconds - cpu_seconds_) / passed, 0.0, 1.0);
+    share_ = clamp_value(1 - (cpu_seconds - cpu_seconds_) / passed, 0.0, 1.0);
     asked_at_ = now;
     cpu_seconds_ = cpu_seconds;
     return share_;

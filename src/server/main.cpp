@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairnd: makes the real seams, runs one Node on them until a signal comes.
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 
@@ -317,6 +318,7 @@ int main(int argc, char** argv) {
   server::configure_libraries();
   runtime::asio::locate_bundled_libraries();
   const std::size_t descriptors = runtime::asio::prepare_process();
+  for (const int number : {SIGUSR1, SIGUSR2}) std::signal(number, SIG_IGN);  // of log rotation
   runtime::asio::log_in_background(line->log_level);
   (void)runtime::asio::process_usage();  // the first look says when the process started
   server::Machine machine;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/cluster_id.hpp>
 #include <cairn/base/log.hpp>
 
@@ -22,7 +23,7 @@ constexpr Duration finish_limit = std::chrono::milliseconds(500);
 /// What idle read buffers may take of the machine's memory, or of the control group's.
 std::size_t pooled_bytes_of(std::uint64_t memory) {
   constexpr std::uint64_t least = std::uint64_t{4} << 20, most = std::uint64_t{64} << 20;
-  return memory == 0 ? most : std::clamp(memory / 64, least, most);
+  return memory == 0 ? most : clamp_value(memory / 64, least, most);
 }
 
 std::vector<std::unique_ptr<DataSide>> make_shards(const Seams& seams,

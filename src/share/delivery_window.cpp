@@ -3,6 +3,7 @@
 #include <limits>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/share/delivery_window.hpp>
 
@@ -192,7 +193,7 @@ std::int64_t DeliveryWindow::acquirable(Offset log_end, std::size_t members,
                                         std::string_view member) const {
   const Offset next = next_offset(member);
   if (next >= log_end) return 0;
-  const std::int64_t fresh = std::clamp<std::int64_t>(log_end - end_, 0, room());
+  const std::int64_t fresh = clamp_value<std::int64_t>(log_end - end_, 0, room());
   const std::int64_t free = (next < end_ ? count(DeliveryState::available) : 0) + fresh;
   const auto parts = static_cast<std::int64_t>(std::max<std::size_t>(members, 1));
   return std::min(free, (free + count(DeliveryState::acquired) + parts - 1) / parts);

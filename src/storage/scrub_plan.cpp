@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
+
 namespace cairn::storage {
 namespace {
 
@@ -24,8 +26,8 @@ std::optional<Instant> next_scrub_pass(const ScrubOptions& options, Instant node
 }
 
 std::size_t scrub_piece_bytes(const ScrubOptions& options) {
-  return static_cast<std::size_t>(std::clamp(options.bytes_per_second / scrub_pieces_per_second,
-                                             smallest_scrub_piece, largest_scrub_piece));
+  return static_cast<std::size_t>(clamp_value(options.bytes_per_second / scrub_pieces_per_second,
+                                              smallest_scrub_piece, largest_scrub_piece));
 }
 
 std::size_t scrub_charge(std::uint64_t bytes_read) {

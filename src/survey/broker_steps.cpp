@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The steps of a survey that are about one broker: its identity, status report and directories.
 #include <cairn/balance/volume_tags.hpp>
+#include <cairn/base/clamp.hpp>
 #include <cairn/config/status_keys.hpp>
 #include <cairn/protocol/messages/describe_configs.hpp>
 #include <cairn/protocol/messages/describe_log_dirs.hpp>
@@ -114,7 +115,7 @@ Task<Result<>> add_node_report(Inquiry& inquiry, BrokerId broker) {
     co_return fail(ErrorCode::unsupported_version,
                    "it is Apache Kafka or an earlier Cairn, and keeps no history");
   }
-  facts.clock_ahead_ms = node->now - std::clamp(node->now, sent, std::max(sent, received));
+  facts.clock_ahead_ms = node->now - clamp_value(node->now, sent, std::max(sent, received));
   co_return Result<>{};
 }
 

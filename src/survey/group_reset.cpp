@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/display.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/survey/group_reset.hpp>
@@ -97,7 +98,7 @@ Task<Result<client::CommittedOffsets>> reset_targets(Admin& admin, client::Parti
     } else if (goal.to.kind == Kind::time) {
       target = at_time.at(partition) == no_offset ? end : at_time.at(partition);
     }
-    out[partition].offset = std::clamp(target, begin, end);
+    out[partition].offset = clamp_value(target, begin, end);
   }
   co_return out;
 }

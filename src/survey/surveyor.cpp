@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The order of a survey: the cluster and its topics; then each broker, concurrently with the
 // controller; then the lag; and last the details of what looks wrong.
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/display.hpp>
 #include <cairn/config/status_keys.hpp>
 #include <cairn/protocol/messages/describe_cluster.hpp>
@@ -221,7 +222,7 @@ void use_median_clock(Facts& facts) {
   }
   std::ranges::sort(leads);
   const auto lead =
-      std::clamp<std::int64_t>(0, leads[(leads.size() - 1) / 2], leads[leads.size() / 2]);
+      clamp_value<std::int64_t>(0, leads[(leads.size() - 1) / 2], leads[leads.size() / 2]);
   if (std::abs(lead) <= measuring_error_ms) return;
   facts.taken += std::chrono::milliseconds(lead);
   for (auto& [id, broker] : facts.brokers) {

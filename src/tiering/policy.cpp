@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/tiering/policy.hpp>
 
@@ -97,7 +98,7 @@ Offset proven_start(const Catalog& catalog, const ReplicaView& replica) {
   const Offset unexpired = std::max(replica.log_start, catalog.expired_end(replica));
   const Offset readable = catalog.first_readable(unexpired, replica);
   if (readable != no_offset) proven = std::min(proven, readable);
-  return std::clamp(proven, replica.log_start, replica.local_start);
+  return clamp_value(proven, replica.log_start, replica.local_start);
 }
 
 LogStart next_log_start(const Catalog& catalog, ReplicaView replica,

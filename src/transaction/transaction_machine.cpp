@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/base/required.hpp>
@@ -20,7 +21,7 @@ constexpr Milliseconds without_end(std::numeric_limits<std::int32_t>::max());
 Milliseconds age_at_load(const Transaction& transaction, Now now) {
   constexpr Milliseconds century = std::chrono::years(100);  // a Duration holds 290 years
   const std::int64_t time = to_timestamp(MUTANT("CLK9") ? now.wall : now.expiry());
-  return Milliseconds(time - std::clamp(transaction.started, time - century.count(), time));
+  return Milliseconds(time - clamp_value(transaction.started, time - century.count(), time));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstring>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/transport/frame.hpp>
 
 namespace cairn::transport {
@@ -86,7 +87,7 @@ MutableBytes FrameBuffer::space() {
   const std::size_t trusted = std::min(largest_frame_, trusted_block_size);
   needed = std::max(needed, trusted + length_size);
   if (const auto length = next_length()) {
-    needed = std::clamp(*length + length_size, block_size, needed);
+    needed = clamp_value(*length + length_size, block_size, needed);
   }
   needed = std::max(needed, buffered() + 1);
   const std::size_t room = block_.size - end_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/runtime/until.hpp>
 #include <cairn/transport/peer.hpp>
@@ -129,7 +130,7 @@ void Peer::note_dial(const Result<>& dialled) {
     return;
   }
   // Twice as long each time, and a fifth to either side so that a crowd spreads out.
-  backoff_ = std::clamp(backoff_ * 2, options_.backoff_first, options_.backoff_limit);
+  backoff_ = clamp_value(backoff_ * 2, options_.backoff_first, options_.backoff_limit);
   const auto jitter = backoff_.count() / 5;
   next_attempt_ =
       shard_.clock().now() + backoff_ + Duration(shard_.random().between(-jitter, jitter));
@@ -138,7 +139,7 @@ void Peer::note_dial(const Result<>& dialled) {
 
 Task<Result<>> Peer::connect() {
   const Duration limit = std::max(options_.connect_timeout, options_.connect_timeout_limit);
-  const Duration patience = std::clamp(patience_, options_.connect_timeout, limit);
+  const Duration patience = clamp_value(patience_, options_.connect_timeout, limit);
   patience_ = patience * 2;
   const Instant deadline = shard_.clock().now() + patience;
   auto stream = co_await runtime::until(shard_, deadline, network_.connect(endpoint_));
@@ -177,7 +178,7 @@ Task<Result<>> Peer::negotiate(Instant deadline) {
       for (const auto& api : response->api_keys) {
         if (api.api_key == static_cast<std::int16_t>(Request::api_key)) highest = api.max_version;
       }
-      version = std::clamp<std::int16_t>(highest, 0, static_cast<std::int16_t>(version - 1));
+      version = clamp_value<std::int16_t>(highest, 0, static_cast<std::int16_t>(version - 1));
       continue;
     }
     if (response->error_code != ErrorCode::none) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/required.hpp>
 #include <cairn/transport/liveness_probe.hpp>
 #include <cairn/transport/tls_stream.hpp>
@@ -133,7 +134,7 @@ Task<Result<std::size_t>> TlsStream::read_some(MutableBytes into) {
       co_return fail(ErrorCode::network_exception, "the TLS connection failed", engine_->trouble());
     }
     if (*read) co_return required(*read);
-    const MutableBytes space = engine_->space(std::clamp(into.size(), least_read, most_read));
+    const MutableBytes space = engine_->space(clamp_value(into.size(), least_read, most_read));
     CO_TRY(const std::size_t size, co_await inner_->read_some(space));
     if (size == 0) co_return std::size_t{0};
     engine_->filled(size);

@@ -113,6 +113,8 @@ def bans(file):
     for number, line in file.code():
         if file.module and OWN_REACTOR.search(line):
             yield number, "sockets and timers are Asio's (ADR 0010)"
+        if file.module and "std::clamp" in line:
+            yield number, "use clamp_value(): std::clamp aborts if its limits cross"
         if file.module == "broker" and LOCAL_LOG.search(line):
             yield number, "use Partition::records(): the log_start() of Partition::log() is only the first local offset"
     if file.name.startswith(BACKEND):

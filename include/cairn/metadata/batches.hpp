@@ -28,6 +28,8 @@ struct EncodedBatch {
 /// Batches back to back from `base_offset`.
 std::vector<EncodedBatch> encode_batches(std::span<const Record> records, Offset base_offset,
                                          Epoch epoch, std::int64_t timestamp);
+/// Fails if a record has a string that is too long to be stored, as a joined one can be.
+Result<> check_encodable(std::span<const Record> records);
 /// Whether encode_batches would need more than one batch.
 bool needs_transaction(std::span<const Record> records);
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/random.hpp>
 #include <cairn/base/result.hpp>
 #include <cairn/metadata/image.hpp>
@@ -40,7 +41,7 @@ struct BrokerLoads {
 /// A replication factor that the operator has not set is lowered to the number of brokers.
 inline std::int16_t fitted_replication_factor(std::int64_t usual, std::size_t brokers) {
   return static_cast<std::int16_t>(
-      std::clamp<std::int64_t>(static_cast<std::int64_t>(brokers), 1, usual));
+      clamp_value<std::int64_t>(static_cast<std::int64_t>(brokers), 1, usual));
 }
 
 /// `count` assignments of `replication_factor` distinct brokers, for a new topic or for one that

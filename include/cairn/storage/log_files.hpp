@@ -34,8 +34,21 @@ struct RemoteExtent {
   }
 };
 
-/// Retention that found a cleaning due is `deferred`, and `granted` while the cleaner applies it.
-enum class RetentionTurn : std::uint8_t { own, deferred, granted };
+/// What retention and the cleaner tell each other about a compacted log.
+struct CompactionState {
+  /// Retention that found a cleaning due is `deferred`, and `granted` while the cleaner applies it.
+  enum class Turn : std::uint8_t { own, deferred, granted };
+
+  /// Tombstones that Kafka, or the log's origin, would have removed. Retention does not count them.
+  std::int64_t uncounted_bytes() const {
+    return backlog.tombstone_bytes() + overdue_tombstone_bytes;
+  }
+
+  log::Backlog backlog;
+  std::int64_t overdue_tombstone_bytes = 0;  // kept for a replica that is behind; not stored
+  Turn retention_turn = Turn::own;
+  bool is_being_cleaned = false;
+};
 
 class LogFiles {
  public:
@@ -79,20 +92,13 @@ class LogFiles {
   /// that supplied the batches. It is not stored, so it begins at the end of the opened log.
   Offset removal_bound() const { return removal_bound_; }
   void raise_removal_bound(Offset to) { removal_bound_ = std::max(removal_bound_, to); }
-  log::Backlog& backlog() { return backlog_; }
-  const log::Backlog& backlog() const { return backlog_; }
+  /// For retention and the cleaner to write to.
+  CompactionState& compaction() const { return compaction_; }
+  log::Backlog& backlog() const { return compaction_.backlog; }
   bool has_dirty_backlog() const {
-    return std::max(first_base(), clean_point_.value_or(no_offset)) < backlog_.end();
+    return std::max(first_base(), clean_point_.value_or(no_offset)) < backlog().end();
   }
-  /// Tombstones that Kafka, or the log's origin, would have removed. Retention does not count them.
-  std::int64_t uncounted_bytes() const {
-    return backlog_.tombstone_bytes() + overdue_tombstone_bytes_;
-  }
-  void set_overdue_tombstone_bytes(std::int64_t bytes) { overdue_tombstone_bytes_ = bytes; }
-  bool is_being_cleaned() const { return is_being_cleaned_; }
-  void set_being_cleaned(bool is_cleaned) { is_being_cleaned_ = is_cleaned; }
-  RetentionTurn& retention_turn() { return retention_turn_; }
-  /// For retention and the cleaner to write to. Most logs never have one, so it is created on use.
+  /// The same. Most logs never have one, so it is created on use.
   status::LastCleanups& last_cleanups() const;
   /// Without the partition, and without the settings of the broker.
   status::Cleanup describe_cleanup() const;
@@ -160,13 +166,10 @@ class LogFiles {
   mutable PositionCache positions_;  // where recent reads ended
   std::optional<Offset> clean_point_;
   Offset removal_bound_{0};
-  log::Backlog backlog_;
+  mutable CompactionState compaction_;
   mutable std::unique_ptr<status::LastCleanups> last_cleanups_;
   LogDamage damage_;
   RemoteExtent remote_;
-  std::int64_t overdue_tombstone_bytes_ = 0;  // kept for a replica that is behind; not stored
-  bool is_being_cleaned_ = false;
-  RetentionTurn retention_turn_ = RetentionTurn::own;
   bool moving_ = false;
 };
 

@@ -159,19 +159,19 @@ PermitFor<OffsetFetchRequest> authorize(const Access& access, OffsetFetchRequest
     return may_use_group<OffsetFetchRequest>(access, group.group_id);
   });
   using Result = OffsetFetchResponse::OffsetFetchResponseTopics;
-  std::map<std::string, std::function<void(std::vector<Result>&)>> amends;
+  // A request may name a group twice.
+  std::multimap<std::string, std::function<void(std::vector<Result>&)>> amends;
   for (Group& group : request.groups) {
     if (auto amend = permit_offsets<Topic, Result>(access, group.topics)) {
-      amends[group.group_id] = std::move(amend);
+      amends.emplace(group.group_id, std::move(amend));
     }
   }
   if (denied.empty() && amends.empty()) return {};
   return {.amend = [denied, amends](OffsetFetchResponse& response) {
     for (auto& group : response.groups) {
-      const auto amend = amends.find(group.group_id);
-      if (amend != amends.end() && group.error_code == ErrorCode::none) {
-        amend->second(group.topics);
-      }
+      if (group.error_code != ErrorCode::none) continue;
+      const auto [first, last] = amends.equal_range(group.group_id);
+      for (auto amend = first; amend != last; ++amend) amend->second(group.topics);
     }
     for (const Group& group : denied) {
       auto& result = response.groups.emplace_back();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "share_exchange.hpp"
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/required.hpp>
 
 namespace cairn::broker {
@@ -208,7 +209,7 @@ runtime::Task<> ShareExchange::fetch(const protocol::ShareFetchRequest& request,
   while (true) {
     ScatteredRead reads(
         broker_.shard, shards.size(),
-        {.min_bytes = static_cast<std::uint64_t>(std::clamp(request.min_bytes, 0, max_bytes)),
+        {.min_bytes = static_cast<std::uint64_t>(clamp_value(request.min_bytes, 0, max_bytes)),
          .max_wait = deadline - broker_.now()});
     for (const ShardEntries& shard : shards) {
       reads.add(shard.broker->shard, [this, &shard, limit] {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a share partition reads the log and acquires records for a member.
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/required.hpp>
 #include <cairn/partition/repairs.hpp>
 #include <cairn/record/legacy.hpp>
@@ -70,7 +71,7 @@ runtime::Task<Result<AcquiredBatches>> SharePartition::fetch(std::string member,
   const Offset from = required(window_).next_offset(member);
   const storage::LogRead request{
       .offset = from,
-      .max_bytes = std::clamp<std::size_t>(read.max_bytes, 1, bytes_for(limit.records)),
+      .max_bytes = clamp_value<std::size_t>(read.max_bytes, 1, bytes_for(limit.records)),
       .bound = bound(),
       .first_batch = read.is_first ? storage::FirstBatch::always : storage::FirstBatch::if_it_fits,
       .missing = partition::missing_offsets_for_client(*partition_)};

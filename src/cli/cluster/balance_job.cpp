@@ -6,6 +6,7 @@
 #include "balance_text.hpp"
 #include "core/output.hpp"
 #include "plan_runner.hpp"
+#include "reassign_wait.hpp"
 #include "time_left.hpp"
 
 namespace cairn::cli {
@@ -32,6 +33,12 @@ class BalanceProgress {
     const double left = static_cast<double>(report.bytes_left() + moves * (64 << 10));
     most_ = std::max({most_, left, 1.0});
     time_left_.note(now, left);
+    // Moves between directories report no progress.
+    const bool has_directory_move =
+        std::ranges::any_of(report.copies, [](const auto& copy) { return copy.from == copy.to; });
+    const std::int64_t bytes = report.bytes_left();
+    if (std::exchange(bytes_left_, bytes) != bytes || report.copies.empty() || has_directory_move)
+      changed_ = now;
     std::string text =
         fmt::format("{}, {} and {} left", progress_bar(1 - left / most_), counted(moves, "move"),
                     human_bytes(static_cast<double>(report.bytes_left())));
@@ -47,6 +54,7 @@ class BalanceProgress {
     fmt::print(stderr, "{}\n", printable(text));
   }
   void end() { progress_.clear(); }
+  bool is_stalled(Instant now) const { return now - changed_ >= longest_stall; }
 
  private:
   static constexpr Duration line_interval = std::chrono::seconds(10);
@@ -54,7 +62,8 @@ class BalanceProgress {
   Progress progress_;
   TimeLeft time_left_;
   double most_ = 0;
-  Instant next_line_;
+  std::int64_t bytes_left_ = -1;
+  Instant next_line_, changed_{};
 };
 
 bool is_job_done(const BalanceJob& job, const Facts& facts, const BalanceReport& report,
@@ -116,6 +125,7 @@ Task<Result<std::optional<Facts>>> advance_job(survey::Surveyor& surveyor, const
   }
   if (is_job_done(job, facts, report, runner)) co_return std::optional(std::move(facts));
   CO_TRY(check_job(job, report));
+  if (progress.is_stalled(clock.now())) co_return stalled_moves(longest_stall);
   co_return std::optional<Facts>();
 }
 

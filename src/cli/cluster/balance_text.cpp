@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
+
 #include "core/output.hpp"
 #include "reassign_wait.hpp"
 
@@ -106,7 +108,7 @@ std::string obstacles_text(const diagnosis::BalanceReport& report) {
 
 std::string progress_bar(double fraction) {
   constexpr std::size_t width = 20;
-  fraction = std::clamp(fraction, 0.0, 1.0);
+  fraction = clamp_value(fraction, 0.0, 1.0);
   const auto done = static_cast<std::size_t>(fraction * width);
   return fmt::format("[{}{}] {:.0f} %", std::string(done, '#'), std::string(width - done, '-'),
                      100 * fraction);

@@ -34,6 +34,19 @@ Task<Result<client::Partitions>> ChosenPartitions::choose() {
   co_return chosen;
 }
 
+Result<> ChosenPartitions::check_found() {
+  const client::Partitions found = known();
+  for (const std::string& name : arguments_.topics) {
+    if (arguments_.regex ? !found.empty()
+                         : std::ranges::count(found, name, &TopicPartition::topic) > 0)
+      continue;
+    why_ = arguments_.regex ? "no topic matches the pattern"
+                            : fmt::format("topic '{}' does not exist", name);
+    return fail(ErrorCode::unknown_topic_or_partition);
+  }
+  return {};
+}
+
 /// Those of what was asked for that metadata knows now.
 client::Partitions ChosenPartitions::known() {
   client::Partitions out;

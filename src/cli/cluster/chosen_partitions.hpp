@@ -20,10 +20,15 @@ class ChosenPartitions {
 
   /// Those there are; none only where others may come.
   runtime::Task<Result<client::Partitions>> choose();
+  /// Fails if a topic, or every match of the pattern, has not appeared.
+  Result<> check_found();
   /// Seeks in these, which the consumer has been assigned.
   runtime::Task<Result<>> begin(client::Partitions partitions);
   /// Assigns those that metadata has come to know.
   void take_in_new();
+  bool is_of_group() const { return !arguments_.group.empty(); }
+  /// The first choice was the only one.
+  bool is_fixed() const { return !is_of_group() && arguments_.exit_at_end; }
   /// Of a failure, where it takes more than a literal.
   const std::string& why() const { return why_; }
 

@@ -27,9 +27,12 @@ void add_brokers(Json& json, const char* name, const std::vector<BrokerId>& brok
   json.end_array();
 }
 
-Task<int> list_moves(Admin& admin, const Globals& globals) {
-  const auto moves = co_await admin.list_reassignments();
+Task<int> list_moves(Admin& admin, const Globals& globals, const std::vector<std::string>& topics) {
+  auto moves = co_await admin.list_reassignments();
   if (!moves) co_return report(globals, "list the reassignments in progress", moves.error());
+  std::erase_if(*moves, [&topics](const auto& move) {
+    return !topics.empty() && std::ranges::count(topics, move.first.topic) == 0;
+  });
   Table table({"TOPIC", ">PARTITION", "REPLICAS", "ADDING", "REMOVING"});
   Json json;
   json.begin_array();
@@ -154,6 +157,11 @@ void print_moves(const Globals& globals, const Moves& moves, const Plan& done) {
 
 Task<int> move_directories(const Globals& globals, Admin& admin, const ReassignArguments& arguments,
                            const PlannedDirectories& directories) {
+  if (!arguments.dry_run && arguments.bytes_per_second > 0 && !directories.empty()) {
+    const Result<> throttled =
+        co_await throttle_directory_moves(admin, directories, arguments.bytes_per_second);
+    if (!throttled) co_return report(globals, "set the replication throttle", throttled.error());
+  }
   if (!arguments.dry_run) {
     const Result<> started = co_await start_directory_moves(admin, directories);
     if (!started) co_return report(globals, "move replicas to their directories", started.error());
@@ -166,29 +174,40 @@ Task<int> move_directories(const Globals& globals, Admin& admin, const ReassignA
   co_return 0;
 }
 
-Task<int> move(Session& session, const Globals& globals, Admin& admin,
-               const ReassignArguments& arguments) {
-  const auto moves = co_await plan_moves(session, globals, admin, arguments);
-  if (!moves) co_return moves.error();
-  if (moves->to.empty() && moves->directories.empty() && !globals.json) {
-    say("nothing to reassign: all replicas are already on the requested brokers\n");
-    co_return 0;
+Task<int> finish_directories(Session& session, const Globals& globals, Admin& admin,
+                             const ReassignArguments& arguments,
+                             const PlannedDirectories& directories) {
+  if (arguments.dry_run || directories.empty()) co_return 0;
+  const bool throttles = arguments.bytes_per_second > 0;
+  Result<> done;
+  if (arguments.wait) done = co_await await_directories(session, admin, directories);
+  if (throttles && arguments.wait && done) {
+    done = co_await release_directory_throttle(admin);
+  } else if (throttles) {
+    fmt::print(stderr,
+               "cairn: moves between directories stay throttled until you run `cairn cluster "
+               "reassign --unthrottle`\n");
   }
-  if (arguments.dry_run || moves->to.empty()) {
-    print_moves(globals, *moves, moves->to);
-    co_return co_await move_directories(globals, admin, arguments, moves->directories);
+  co_return done ? 0 : report(globals, "move replicas to their directories", done.error());
+}
+
+Task<int> move_replicas(Session& session, const Globals& globals, Admin& admin,
+                        const ReassignArguments& arguments, const Moves& moves) {
+  if (arguments.dry_run || moves.to.empty()) {
+    print_moves(globals, moves, moves.to);
+    co_return co_await move_directories(globals, admin, arguments, moves.directories);
   }
   const bool throttles = arguments.bytes_per_second > 0;
   if (throttles) {  // before anything moves
-    const auto throttled = co_await throttle_moves(admin, moves->from, moves->to, moves->others,
+    const auto throttled = co_await throttle_moves(admin, moves.from, moves.to, moves.others,
                                                    arguments.bytes_per_second);
     if (!throttled) co_return report(globals, "set the replication throttle", throttled.error());
   }
-  const auto answers = co_await start_reassignments(admin, moves->to);
+  const auto answers = co_await start_reassignments(admin, moves.to);
   if (!answers) co_return report(globals, "start the reassignments", answers.error());
-  auto [started, code] = accepted(moves->to, *answers, "reassign ");
-  print_moves(globals, *moves, started);
-  if (code == 0) code = co_await move_directories(globals, admin, arguments, moves->directories);
+  auto [started, code] = accepted(moves.to, *answers, "reassign ");
+  print_moves(globals, moves, started);
+  if (code == 0) code = co_await move_directories(globals, admin, arguments, moves.directories);
   if (!arguments.wait || started.empty()) {
     if (throttles && !globals.json) {
       say("the throttle remains in effect until you run `cairn cluster reassign --unthrottle`\n");
@@ -203,7 +222,7 @@ Task<int> move(Session& session, const Globals& globals, Admin& admin,
                "--unthrottle`\n");
   }
   if (throttles && arrival == 0) {
-    const auto is_free = co_await release_throttles(admin, topics_of(moves->to));
+    const auto is_free = co_await release_throttles(admin, topics_of(moves.to));
     if (!is_free) co_return report(globals, "remove the replication throttle", is_free.error());
     if (!*is_free && !globals.json) {
       say("the throttle remains in effect for other reassignments, until you run `cairn cluster "
@@ -211,6 +230,19 @@ Task<int> move(Session& session, const Globals& globals, Admin& admin,
     }
   }
   co_return code != 0 ? code : arrival;
+}
+
+Task<int> move(Session& session, const Globals& globals, Admin& admin,
+               const ReassignArguments& arguments) {
+  const auto plan = co_await plan_moves(session, globals, admin, arguments);
+  if (!plan) co_return plan.error();
+  if (plan->to.empty() && plan->directories.empty() && !globals.json) {
+    say("nothing to reassign: all replicas are already on the requested brokers\n");
+    co_return 0;
+  }
+  const int code = co_await move_replicas(session, globals, admin, arguments, *plan);
+  if (code != 0) co_return code;
+  co_return co_await finish_directories(session, globals, admin, arguments, plan->directories);
 }
 
 /// Moves that go on are as fast then as they can be.
@@ -230,7 +262,7 @@ Task<int> unthrottle(Admin& admin, const Globals& globals, const ReassignArgumen
 }
 
 Task<int> reassign(Session& session, Globals globals, ReassignArguments arguments, Admin& admin) {
-  if (arguments.list) co_return co_await list_moves(admin, globals);
+  if (arguments.list) co_return co_await list_moves(admin, globals, arguments.topics);
   if (arguments.cancel) co_return co_await cancel_moves(admin, globals, arguments);
   if (arguments.unthrottle) co_return co_await unthrottle(admin, globals, arguments);
   co_return co_await move(session, globals, admin, arguments);
@@ -253,6 +285,13 @@ void check(const ReassignArguments& arguments) {
   if (arguments.spreads() && arguments.topics.empty() != arguments.all) {
     throw CLI::ValidationError("--brokers, --replication-factor",
                                "require either --topic or --all");
+  }
+  const bool takes_topics = by_hand || arguments.spreads() || arguments.cancel || arguments.list;
+  if (!takes_topics && !arguments.topics.empty()) {
+    throw CLI::ValidationError("--topic", "has no effect with --file or --unthrottle");
+  }
+  if (arguments.wait && (arguments.list || arguments.unthrottle)) {
+    throw CLI::ValidationError("--wait", "has no effect with --list or --unthrottle");
   }
   if (!arguments.partitions.empty() && !by_hand && !arguments.cancel) {
     throw CLI::ValidationError("--partition", "requires --replicas or --cancel");
@@ -290,7 +329,8 @@ void add_cluster_reassign(CLI::App& cluster, Program& program) {
   command->add_option("-f,--file", arguments->file,
                       "Read the plan from this JSON file, in the format of "
                       "kafka-reassign-partitions; --dry-run --json prints the same format");
-  command->add_flag("--list", arguments->list, "List the reassignments in progress");
+  command->add_flag("--list", arguments->list,
+                    "List the reassignments in progress between brokers");
   command->add_flag(
       "--cancel", arguments->cancel,
       "Cancel the reassignments in progress: all, or those selected by --topic and --partition");

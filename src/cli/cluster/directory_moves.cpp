@@ -77,6 +77,7 @@ Task<Result<std::map<PlannedReplica, ReplicaDirectory>>> find_directories(
           const auto at = found.find({{topic.name, PartitionIndex(one.partition_index)}, broker});
           if (at == found.end()) continue;
           (one.is_future_key ? at->second.future : at->second.current) = directory.log_dir;
+          if (one.is_future_key) at->second.future_bytes = one.partition_size;
         }
       }
     }

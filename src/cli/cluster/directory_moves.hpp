@@ -12,6 +12,7 @@ namespace cairn::cli {
 struct ReplicaDirectory {
   std::string current;  // empty if no online directory has the replica
   std::string future;   // empty unless the replica is moving
+  std::int64_t future_bytes = 0;
 };
 
 /// Where the replicas are that `wanted` names.

@@ -6,6 +6,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/display.hpp>
+
+#include "directory_moves.hpp"
 #include "records/copying.hpp"
 
 namespace cairn::cli {
@@ -48,6 +51,19 @@ Task<Result<>> check_copying_brokers(Admin& admin, const std::vector<Copying>& m
                              *down));
 }
 
+/// Changes whenever a copy grows, shrinks or ends. Nothing if the sizes are unknown.
+Task<std::optional<client::ReplicaSizes>> sizes_of_copies(Admin& admin,
+                                                          const std::vector<Copying>& moving) {
+  std::set<BrokerId> brokers;
+  client::Partitions partitions;
+  for (const Copying& one : moving) {
+    partitions.push_back(one.partition);
+    brokers.insert(one.to.begin(), one.to.end());
+  }
+  auto sizes = co_await admin.replica_sizes(std::move(brokers), std::move(partitions));
+  co_return sizes ? std::optional(*std::move(sizes)) : std::nullopt;
+}
+
 /// Returns the number of reassignments still in progress when the wait ends.
 Task<Result<std::size_t>> await_moves(Session& session, const Globals& globals, Admin& admin,
                                       const Plan& plan) {
@@ -56,7 +72,9 @@ Task<Result<std::size_t>> await_moves(Session& session, const Globals& globals, 
   // By default, long enough for the restart of a broker.
   const Duration limit =
       globals.has_timeout ? admin.cluster().options().api_timeout : std::chrono::seconds(60);
-  Instant last_possible = clock.now();
+  const Duration longest_pause = std::max<Duration>(limit, longest_stall);
+  Instant last_possible = clock.now(), next_comparison = clock.now() + std::chrono::seconds(5);
+  std::optional<client::ReplicaSizes> sizes;
   while (true) {
     CO_TRY(const auto under_way, co_await admin.list_reassignments());
     auto moving = still_moving(plan, under_way);
@@ -68,6 +86,12 @@ Task<Result<std::size_t>> await_moves(Session& session, const Globals& globals, 
       if (clock.now() - last_possible >= limit) {
         CO_TRY(possible);
       }
+    }
+    if (clock.now() >= next_comparison) {
+      auto now = co_await sizes_of_copies(admin, moving);
+      if (now && now == sizes) co_return stalled_moves(longest_pause);
+      sizes = std::move(now);
+      next_comparison = clock.now() + longest_pause;
     }
     co_await progress.show(fmt::format("{} of {} reassignments in progress", left, plan.size()),
                            std::move(moving));
@@ -109,6 +133,38 @@ Task<int> check_arrival(Session& session, Admin& admin, const Globals& globals, 
 
 std::string with_commas(const std::vector<BrokerId>& brokers) {
   return brokers.empty() ? "-" : fmt::format("{}", fmt::join(brokers, ","));
+}
+
+std::unexpected<Error> stalled_moves(Duration pause) {
+  return fail(ErrorCode::request_timed_out, "the moves have stalled",
+              fmt::format("no byte has moved for {}", human_duration(pause)));
+}
+
+Task<Result<>> await_directories(Session& session, Admin& admin, PlannedDirectories wanted) {
+  auto& clock = session.shard.clock();
+  std::int64_t copied = -1;
+  Instant changed = clock.now();
+  while (!session.stop.is_set()) {
+    CO_TRY(const auto found, co_await find_directories(admin, wanted));
+    const auto is_moving = [](const auto& one) { return !one.second.future.empty(); };
+    if (std::ranges::any_of(found, is_moving)) {
+      std::int64_t bytes = 0;
+      for (const auto& [replica, directory] : found) bytes += directory.future_bytes;
+      if (std::exchange(copied, bytes) != bytes) changed = clock.now();
+      if (clock.now() - changed >= longest_stall) co_return stalled_moves(longest_stall);
+      co_await session.stop.wait_until(clock, clock.now() + std::chrono::milliseconds(500));
+      continue;
+    }
+    for (const auto& [replica, path] : wanted) {
+      if (found.at(replica).current == path) continue;
+      co_return fail(ErrorCode::replica_not_available, "a log directory move has failed",
+                     fmt::format("{} is not in {} on broker {}; see that broker's log", replica.of,
+                                 path, replica.broker));
+    }
+    co_return Result<>();
+  }
+  co_return fail(ErrorCode::operation_not_attempted,
+                 "the wait was interrupted; the moves continue");
 }
 
 Task<int> await_arrival(Session& session, const Globals& globals, Admin& admin, const Plan& plan) {

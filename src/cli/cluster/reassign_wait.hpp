@@ -15,4 +15,12 @@ std::string with_commas(const std::vector<BrokerId>& brokers);
 runtime::Task<int> await_arrival(Session& session, const Globals& globals, client::Admin& admin,
                                  const Plan& plan);
 
+/// Fails if a move between log directories ends elsewhere.
+runtime::Task<Result<>> await_directories(Session& session, client::Admin& admin,
+                                          PlannedDirectories wanted);
+
+/// A wait for moves fails if they copy nothing for this long.
+inline constexpr Duration longest_stall = std::chrono::minutes(5);
+std::unexpected<Error> stalled_moves(Duration pause);
+
 }  // namespace cairn::cli

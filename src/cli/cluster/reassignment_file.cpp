@@ -80,7 +80,7 @@ std::expected<ReassignmentFile, std::string> read_reassignment(std::string_view 
   Value root;
   try {
     root = Value::parse(text);
-  } catch (const Value::parse_error& error) {
+  } catch (const Value::exception& error) {
     const std::string_view what = error.what();  // "[its number] in words"
     return Refusal(fmt::format("invalid JSON: {}", what.substr(what.find("] ") + 2)));
   }

@@ -15,7 +15,7 @@ struct OtherName {
   const char* meant;  // "--count" or "TOPIC"
   /// For an alias without a value, the implied value; otherwise a prefix for the given value.
   const char* value = "";
-  enum Kind : std::uint8_t { with_value, without_value, in_ms } kind = with_value;
+  enum Kind : std::uint8_t { with_value, without_value, in_ms, as_offset } kind = with_value;
 };
 
 constexpr OtherName other_names[] = {
@@ -40,8 +40,8 @@ constexpr OtherName other_names[] = {
     {"-n", "--count"},
     {"-n", "--dry-run", "true", OtherName::without_value},
     {"--no-confirm", "--yes", "true", OtherName::without_value},
-    {"--offset", "--before"},
-    {"-o", "--before"},
+    {"--offset", "--before", "", OtherName::as_offset},
+    {"-o", "--before", "", OtherName::as_offset},
     {"--from-timestamp", "--offset", "@"},
     {"--to-timestamp", "--until", "@"},
     {"--read-committed", "--isolation", "committed", OtherName::without_value},
@@ -49,7 +49,7 @@ constexpr OtherName other_names[] = {
     {"--from-beginning", "--offset", "beginning", OtherName::without_value},
     {"--to-earliest", "--to", "beginning", OtherName::without_value},
     {"--to-latest", "--to", "end", OtherName::without_value},
-    {"--to-offset", "--to"},
+    {"--to-offset", "--to", "", OtherName::as_offset},
     {"--to-datetime", "--to", "@"},
     {"--shift-by", "--by"},
     {"--num-records", "--records"},
@@ -65,6 +65,12 @@ constexpr std::pair<const char*, const char*> other_commands[] = {
     {"seek", "reset"}, {"trim-prefix", "trim"}, {"delete", "remove"}};
 
 std::string meant_by(const OtherName& other, const std::string& text) {
+  if (other.kind == OtherName::as_offset && (text == "-1" || text == "-2")) {
+    throw CLI::ValidationError(
+        other.name,
+        fmt::format("{} has different meanings in Kafka's tools; use {} with beginning or end",
+                    text, other.meant));
+  }
   double ms = 0;
   if (other.kind == OtherName::in_ms && CLI::detail::lexical_cast(text, ms)) {
     return fmt::format("{}", ms / 1000);

@@ -240,11 +240,12 @@ bool takes_integers(const CLI::Option& option) {
 
 /// An empty value, as of an unset variable, would stand for 0 or for everything.
 void reject_empty_values(CLI::App& app, std::string_view group) {
-  const bool selects = group == "acl" || group == "quota" || group == "cluster";
+  const bool selects = group == "acl" || group == "quota" || group == "cluster" || group == "token";
   for (CLI::Option* option : app.get_options()) {
     const bool is_name = option->get_positional() && (group == "config" || group == "produce");
     if (option->get_items_expected_min() == 0) continue;
-    if (!selects && !is_name && !takes_integers(*option)) continue;
+    const bool names_cluster = option->check_lname("command-config");
+    if (!selects && !is_name && !names_cluster && !takes_integers(*option)) continue;
     option->check([](const std::string& value) { return value.empty() ? "it is empty" : ""; });
   }
   for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; }))

@@ -45,6 +45,20 @@ std::optional<std::int64_t> total_lag(const diagnosis::Facts& facts,
   return group.offsets.empty() ? std::nullopt : facts.lag_of(group).records;
 }
 
+/// No broker lists the groups of an offline partition. Without Describe on its topic, that is not
+/// visible.
+Task<Result<>> check_coordinators(Admin& admin) {
+  const std::vector<std::string> names = {"__consumer_offsets"};
+  CO_TRY(const auto topics, co_await admin.describe_topics(names));
+  const auto offline =
+      std::ranges::count(topics.front().partitions, no_broker, &client::PartitionMetadata::leader);
+  if (offline == 0) co_return Result<>();
+  co_return fail(
+      ErrorCode::leader_not_available, "some groups have no coordinator",
+      fmt::format("the groups in {} of __consumer_offsets have no coordinator; run `cairn doctor`",
+                  counted(offline, "offline partition")));
+}
+
 Task<int> list(Session& /*session*/, Globals globals, GroupArguments /*arguments*/, Admin& admin) {
   auto groups = co_await admin.list_groups();
   if (!groups) co_return report(globals, "list groups", groups.error());
@@ -70,9 +84,10 @@ Task<int> list(Session& /*session*/, Globals globals, GroupArguments /*arguments
     json.end_object();
   }
   json.end_array();
-  Printer out;
-  out.buffer() = globals.json ? json.text() + '\n' : table.text();
-  co_return 0;
+  Printer out(globals.json ? json.text() + '\n' : table.text());
+  out.flush();
+  const Result<> whole = co_await check_coordinators(admin);
+  co_return whole ? 0 : report(globals, "list all groups", whole.error());
 }
 
 Task<Result<Rows>> read_rows(Admin& admin, const client::GroupDescription& group) {

@@ -71,6 +71,13 @@ Task<Result<std::map<TopicPartition, Offset>>> offsets_to_copy(Admin& admin,
     if (one.offset != no_offset && (wanted.empty() || wanted.contains(partition)))
       offsets[partition] = one.offset;
   }
+  for (const TopicPartition& partition : wanted) {
+    const auto first = offsets.lower_bound({partition.topic, PartitionIndex(0)});
+    if (offsets.empty() || (first != offsets.end() && first->first.topic == partition.topic))
+      continue;
+    co_return fail(ErrorCode::resource_not_found, "it has no offsets for a topic",
+                   "it has no committed offsets for topic " + partition.topic);
+  }
   if (!offsets.empty()) co_return offsets;
   co_return fail(ErrorCode::resource_not_found, "it has no committed offsets to copy");
 }

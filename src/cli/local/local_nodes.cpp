@@ -155,6 +155,9 @@ Task<std::string> LocalNodes::log_tail(int id) {
   if (!content) co_return "";
   std::string_view text = as_text(*content);
   text.remove_prefix(std::min<std::size_t>(earlier_log_bytes_[id], text.size()));
+  // The frames of a crash would hide its cause.
+  if (const std::size_t crash = text.rfind(" crashed: signal="); crash != std::string_view::npos)
+    text = text.substr(0, text.find('\n', crash));
   while (text.ends_with('\n')) text.remove_suffix(1);
   if (text.empty()) co_return "";
   std::size_t begin = text.size();

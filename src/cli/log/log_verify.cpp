@@ -204,9 +204,9 @@ Task<int> repair(Session& session, Globals globals, CheckArguments arguments) {
       fmt::print(stderr, "cairn: failed to repair {}: {}\n", path, repairs.error().why);
       co_return 1;
     }
-    if (repairs->lines.empty()) fmt::print("{}: nothing to repair\n", path);
+    if (repairs->lines.empty()) say("{}: nothing to repair\n", path);
     for (const std::string& line : repairs->lines) {
-      fmt::print("{}{}\n", arguments.dry_run ? "dry run: " : "", line);
+      say("{}{}\n", arguments.dry_run ? "dry run: " : "", line);
     }
     if (!repairs->complete) code = 1;
   }

@@ -104,8 +104,11 @@ Task<Result<bool>> has_read_everything(client::Consumer& consumer) {
   });
 }
 
-Task<Result<>> check_other_members(client::Consumer& consumer, ChosenPartitions& chosen) {
+Task<Result<>> check_unread_partitions(client::Consumer& consumer, ChosenPartitions& chosen) {
+  if (chosen.is_fixed()) co_return Result<>();
   CO_TRY(client::Partitions others, co_await chosen.choose());
+  CO_TRY(chosen.check_found());
+  if (!chosen.is_of_group()) co_return Result<>();
   const std::set<TopicPartition> own = consumer.assignment();
   std::erase_if(others, [&own](const TopicPartition& one) { return own.contains(one); });
   if (others.empty()) co_return Result<>();
@@ -140,7 +143,9 @@ Task<Result<>> commit_first_positions(client::Consumer& consumer) {
   if (partitions.empty()) co_return Result<>();
   CO_TRY(const auto committed, co_await consumer.committed(std::move(partitions)));
   for (const auto& [partition, one] : committed) {
-    if (one.offset != no_offset) positions.erase(partition);
+    // An offset above the position lay beyond the log end, and was reset.
+    if (one.offset != no_offset && one.offset <= positions[partition].offset)
+      positions.erase(partition);
   }
   if (positions.empty()) co_return Result<>();
   const auto count = std::ssize(positions);

@@ -45,8 +45,10 @@ class Completeness {
 /// Whether a consumer without new records has read everything. Fails if a leader does not respond.
 runtime::Task<Result<bool>> has_read_everything(client::Consumer& consumer);
 /// Warns of the chosen partitions that other members of the group have, and have not read to their
-/// ends. Fails if this member has none, because those members may have been killed.
-runtime::Task<Result<>> check_other_members(client::Consumer& consumer, ChosenPartitions& chosen);
+/// ends. Fails if this member has none, because those members may have been killed, or if a topic
+/// does not exist.
+runtime::Task<Result<>> check_unread_partitions(client::Consumer& consumer,
+                                                ChosenPartitions& chosen);
 /// Commits the position of each partition that has no offset yet. A group that begins at the end
 /// would otherwise skip what arrives before its next run. REQUIRES: all polled records were
 /// printed.

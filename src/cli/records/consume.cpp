@@ -155,8 +155,8 @@ Task<int> Consuming::run() {
   }
   const bool is_cut_short = result && must_reach_end() && !has_reached_end();
   if (result) co_await conclude_at_end();
-  if (result && must_reach_end() && !is_cut_short && grouped() && wants_more())
-    result = co_await check_other_members(consumer_, chosen_);
+  if (result && must_reach_end() && !is_cut_short && wants_more())
+    result = co_await check_unread_partitions(consumer_, chosen_);
   const bool has_written_all = !has_lost_text_ && !unread_ && !owes_commit_;
   if (result && has_written_all && plan_.commit != CommitWhen::never &&
       plan_.options.offset_reset == client::OffsetReset::latest)

@@ -2,6 +2,7 @@
 // cairn consume --share GROUP TOPIC...
 #include <fmt/format.h>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/client/share_admin.hpp>
 #include <cairn/client/share_consumer.hpp>
 
@@ -74,7 +75,7 @@ class ShareConsuming {
     client::ShareOptions options{.group_id = arguments.share};
     if (arguments.count) {
       options.limits_records = true;
-      options.max_poll_records = static_cast<std::int32_t>(std::clamp<std::uint64_t>(
+      options.max_poll_records = static_cast<std::int32_t>(clamp_value<std::uint64_t>(
           *arguments.count, 1, static_cast<std::uint64_t>(options.max_poll_records)));
     }
     return options;

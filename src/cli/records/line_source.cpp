@@ -76,6 +76,8 @@ runtime::Task<Result<bool>> LineSource::fill() {
   buffer_.resize(before + (read ? *read : 0));
   if (!read) co_return std::unexpected(read.error());
   bytes_read_ += *read;
+  if (*read == 0 && bytes_read_ < total_bytes_)
+    co_return fail(ErrorCode::unknown_server_error, "the file was truncated while it was read");
   ended_ = *read == 0;
   if (has_begun_) {
     if (decoder_) decode_from(before);

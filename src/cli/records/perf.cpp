@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/client/consumer.hpp>
 #include <cairn/client/producer.hpp>
 
@@ -143,8 +144,12 @@ Task<Result<>> ProduceLoad::send_all() {
     if (!sent) sent = co_await producer_.send(record);
     if (!*sent) co_return std::unexpected(sent->error());
     under_way_.push_back({**std::move(sent), due, record.value->size()});
-    if (i % 512 != 511) continue;
+    if (i % 512 != 511 && arguments_.rate == 0) continue;
     reap();
+    if (globals_.has_timeout && measured_.why &&
+        measured_.why->code == ErrorCode::request_timed_out)
+      break;
+    if (i % 512 != 511) continue;
     if (progress_.due(clock.now())) {
       progress_.show(clock.now(), fmt::format("{} of {} records", i + 1, arguments_.records));
     }
@@ -284,7 +289,7 @@ Task<int> consume(Session& session, Globals globals, PerfArguments arguments) {
   client::ConsumerOptions options;
   options.group_id = arguments.group;
   options.offset_reset = client::OffsetReset::earliest;
-  options.max_poll_records = std::clamp<std::uint64_t>(arguments.records, 1, 10000);
+  options.max_poll_records = clamp_value<std::uint64_t>(arguments.records, 1, 10000);
   const auto tuned = kafka::consumer_options(globals.properties, options);
   if (!tuned) co_return refuse(tuned.error().message());
   auto measured = co_await measure_consuming(session, arguments, globals.client_options(), *tuned);

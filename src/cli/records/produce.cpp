@@ -252,10 +252,11 @@ Task<bool> Producing::keep_pace() {
   co_return !session_.stop.is_set();
 }
 
-/// At a low rate the buffer never fills. An input without an end may outlast any outage.
+/// At a low rate the buffer never fills. Standard input may have no end, so without --timeout it
+/// may outlast any outage.
 Result<> Producing::check_progress() {
   reap();
-  if (arguments_.from_standard_input() || under_way_.empty()) return {};
+  if ((arguments_.from_standard_input() && !globals_.has_timeout) || under_way_.empty()) return {};
   const Duration limit = globals_.has_timeout ? producer_.cluster().options().api_timeout
                                               : client::ProducerOptions().delivery_timeout;
   const Instant since = std::max(under_way_.front().sent, last_settled_);

@@ -112,8 +112,13 @@ Task<int> list_rules(Session& /*session*/, Globals globals, AclArguments argumen
                      AccessAdmin& admin) {
   AccessRule filter = rule_of(arguments);
   if (filter.name) filter.pattern = static_cast<std::int8_t>(AclPattern::match);
-  const auto rules = co_await admin.rules(std::move(filter));
+  auto rules = co_await admin.rules(std::move(filter));
   if (!rules) co_return report(globals, "list the ACLs", rules.error());
+  std::erase_if(*rules, [&arguments](const AccessRule& rule) {
+    const auto operation = AclOperation(rule.operation);
+    if (arguments.operations.empty() || operation == AclOperation::all) return false;
+    return std::ranges::count(arguments.operations, operation, operation_named) == 0;
+  });
   Table table({"PERMISSION", "PRINCIPAL", "HOST", "OPERATION", "RESOURCE", "PATTERN", "NAME"});
   for (const AccessRule& rule : *rules) {
     table.add({AclPermission(rule.permission) == AclPermission::allow ? "allow" : "deny",
@@ -206,15 +211,36 @@ Task<int> explain(Session& session, Globals globals, AclArguments arguments, Acc
     all = all && verdict.allowed;
     out.line(metadata::explain(verdict, caller, operation, type, required(requested.name)));
   }
-  if (!all) out.line("(principals in the brokers' super.users are authorized regardless of ACLs)");
+  if (!all) {
+    out.line(
+        "(principals in the brokers' super.users are authorized regardless of ACLs; with "
+        "allow.everyone.if.no.acl.found, so is any access to a resource without ACLs)");
+  }
+  const auto names_host = [](const AccessRule& rule) { return rule.host != "*"; };
+  if (!AddressRange::parse(host) && std::ranges::any_of(*rules, names_host)) {
+    fmt::print(stderr,
+               "cairn: warning: ACLs for certain hosts were not applied; give --host the "
+               "client's IP address\n");
+  }
   co_return all ? 0 : 1;
 }
 
+int resource_count(const AclArguments& arguments) {
+  return !arguments.topic.empty() + !arguments.group.empty() + !arguments.transactional_id.empty() +
+         !arguments.user.empty() + arguments.cluster;
+}
+
+void check_selection(const AclArguments& arguments) {
+  if (resource_count(arguments) > 1) {
+    throw CLI::ValidationError(
+        "specify at most one of --topic, --group, --transactional-id, --user and --cluster");
+  }
+  if (arguments.prefix && resource_count(arguments) == 0)
+    throw CLI::ValidationError("--prefix", "requires a resource option, such as --topic");
+}
+
 void check_whole(const AclArguments& arguments) {
-  const int resources = !arguments.topic.empty() + !arguments.group.empty() +
-                        !arguments.transactional_id.empty() + !arguments.user.empty() +
-                        arguments.cluster;
-  if (resources != 1) {
+  if (resource_count(arguments) != 1) {
     throw CLI::ValidationError(
         "specify exactly one of --topic, --group, --transactional-id, --user and --cluster");
   }
@@ -256,7 +282,7 @@ void add_acl(CLI::App& app, Program& program) {
   };
   auto* list = add(
       "list", "List ACLs; for a named resource, also the wildcard and prefixed ACLs that match it",
-      "cairn acl list --topic orders", list_rules, {});
+      "cairn acl list --topic orders", list_rules, check_selection);
   add_json(*list, program);
   add("allow", "Add ACLs that allow a principal to perform operations on a resource",
       "cairn acl allow --principal alice --operation Read --operation Write --topic orders", allow,
@@ -266,6 +292,7 @@ void add_acl(CLI::App& app, Program& program) {
   add("remove", "Remove the ACLs that match the given options",
       "cairn acl remove --principal alice --topic orders", remove_rules,
       [](const AclArguments& given) {
+        check_selection(given);
         if (given.principal.empty() && !rule_of(given).name) {
           throw CLI::ValidationError(
               "specify the ACLs to remove with --principal or a resource option, such as --topic");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn quota list|set|remove: client quotas.
 #include <algorithm>
+#include <cmath>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -65,7 +66,9 @@ std::string check_key(const std::string& text) {
 std::string check_limit(const std::string& text) {
   if (std::string wrong = key_value(text); !wrong.empty()) return wrong;
   if (std::string wrong = check_key(text); !wrong.empty()) return wrong;
-  return positive(text.substr(text.find('=') + 1));
+  const std::string limit = text.substr(text.find('=') + 1);
+  return std::isinf(std::strtod(limit.c_str(), nullptr)) ? limit + " is too large"
+                                                         : positive(limit);
 }
 
 /// "alice", "(default)", or nothing where the part is not named.
@@ -136,7 +139,7 @@ Task<int> set_quota(Session& /*session*/, Globals globals, QuotaArguments argume
   ClientQuota change = quota_of(arguments);
   for (const std::string& text : arguments.limits) {
     const auto equals = text.find('=');
-    change.limits[text.substr(0, equals)] = std::stod(text.substr(equals + 1));
+    change.limits[text.substr(0, equals)] = std::strtod(text.c_str() + equals + 1, nullptr);
   }
   const std::string done =
       fmt::format("{}: {}", entity_text(change), fmt::join(arguments.limits, ", "));

@@ -33,8 +33,10 @@ std::string user_named(const std::string& text) {
 }
 
 std::optional<TokenAdmin::Period> period_of(const TokenArguments& arguments) {
+  constexpr double hours_of_a_century = 100 * 365 * 24;
   if (!arguments.hours) return std::nullopt;
-  const std::chrono::duration<double, std::ratio<3600>> meant(*arguments.hours);
+  const std::chrono::duration<double, std::ratio<3600>> meant(
+      std::min(*arguments.hours, hours_of_a_century));
   return std::chrono::duration_cast<TokenAdmin::Period>(meant);
 }
 

@@ -36,7 +36,8 @@ ResourceKind kind_of(const std::string& name) {
 
 /// "default" stands for all brokers.
 std::string resource_name(const ConfigArguments& arguments) {
-  return arguments.kind == "broker" && arguments.name == "default" ? "" : arguments.name;
+  if (arguments.kind != "broker") return arguments.name;
+  return arguments.name == "default" ? "" : as_decimal(arguments.name);
 }
 
 /// Kafka's ConfigSource.
@@ -115,7 +116,7 @@ config::Scope scope_of(const std::string& kind) {
 
 Task<int> set(Session& /*session*/, Globals globals, ConfigArguments arguments, Admin& admin) {
   client::Configs changes = read_configs(arguments.keys);
-  for (const auto& key : arguments.removed) changes[key] = std::nullopt;
+  if (!add_removals(changes, scope_of(arguments.kind), arguments.removed)) co_return 2;
   auto answer =
       co_await admin.alter_configs(kind_of(arguments.kind), resource_name(arguments), changes);
   const std::string doing = "configure " + arguments.kind + " " + arguments.name;
@@ -137,6 +138,22 @@ void declare_resource(CLI::App& command, ConfigArguments& arguments) {
 }
 
 }  // namespace
+
+bool add_removals(client::Configs& changes, config::Scope scope,
+                  const std::vector<std::string>& keys) {
+  for (const std::string& key : keys) {
+    if (changes[key]) {
+      refuse(fmt::format("{} is both set and unset", printable(key)));
+      return false;
+    }
+    // Brokers accept any key here, and the cluster may know more keys than this program.
+    if (config::find(scope, key) != nullptr) continue;
+    const std::string advice = config::advice_on(scope, key, "");
+    fmt::print(stderr, "cairn: warning: --unset {} names no known key{}{}\n", printable(key),
+               advice.empty() ? "" : "; ", advice);
+  }
+  return true;
+}
 
 std::string with_advice(const client::Answered& answer, config::Scope scope,
                         const client::Configs& configs) {

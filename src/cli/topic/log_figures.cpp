@@ -28,6 +28,11 @@ runtime::Task<diagnosis::Facts> query_logs(client::Admin& admin,
                                            std::vector<client::TopicMetadata> topics) {
   diagnosis::Facts facts = co_await survey::survey_logs(admin.cluster(), std::move(topics));
   warn_of_unknown_figures(facts.unavailable);
+  std::ptrdiff_t offline = 0;
+  for (const client::TopicMetadata& topic : facts.status.topics)
+    offline += std::ranges::count(topic.partitions, no_broker, &client::PartitionMetadata::leader);
+  if (offline > 0)
+    warn_of_unknown_figures({"the figures of " + counted(offline, "offline partition")});
   co_return facts;
 }
 

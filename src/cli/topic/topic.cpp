@@ -34,6 +34,13 @@ struct TopicArguments {
   bool is_confirmed = false;
 };
 
+bool agrees_with_assignment(const client::NewTopic& topic) {
+  if (topic.assignment.empty()) return true;
+  const auto replicas = std::ssize(topic.assignment.begin()->second);
+  return (topic.partitions < 0 || topic.partitions == std::ssize(topic.assignment)) &&
+         (topic.replication_factor < 0 || topic.replication_factor == replicas);
+}
+
 /// "1,2,3" for each partition in turn.
 bool read_assignments(const std::vector<std::string>& texts, client::NewTopic& topic) {
   for (const auto& text : texts) {
@@ -115,6 +122,9 @@ Task<int> create(Session& session, Globals globals, TopicArguments arguments, Ad
     topic.replication_factor = arguments.replication_factor;
     topic.configs = read_configs(arguments.configs);
     if (!read_assignments(arguments.assignments, topic)) co_return 2;
+    if (!agrees_with_assignment(topic))
+      co_return refuse(
+          "--assign has other numbers of partitions or replicas than --partitions and --replicas");
     topics.push_back(std::move(topic));
   }
   const auto effect = arguments.validate_only ? Admin::Effect::validate_only : Admin::Effect::real;
@@ -194,7 +204,7 @@ Task<int> list_topics(Session& /*session*/, Globals globals, TopicArguments argu
 
 Task<int> alter(Session& /*session*/, Globals globals, TopicArguments arguments, Admin& admin) {
   client::Configs changes = read_configs(arguments.configs);
-  for (const auto& key : arguments.removed_configs) changes[key] = std::nullopt;
+  if (!add_removals(changes, config::Scope::topic, arguments.removed_configs)) co_return 2;
   int code = 0;
   for (const auto& name : arguments.names) {
     if (arguments.partitions >= 0) {

@@ -39,4 +39,8 @@ using ProtectedTopics = std::optional<std::vector<std::string>>;
 /// Adds the fields protected and protected_by.
 void write_protection(Json& json, const ProtectedTopics& entries, std::string_view topic);
 
+/// Adds the keys of --unset. Prints a refusal and returns false if one of them is also set.
+bool add_removals(client::Configs& changes, config::Scope scope,
+                  const std::vector<std::string>& keys);
+
 }  // namespace cairn::cli

@@ -55,7 +55,7 @@ Task<int> list_transactions(Session& /*session*/, Globals globals, TransactionAr
   Printer out(globals.json ? json.text() + '\n' : table.text());
   out.flush();
   warn_of_unlisted_brokers(found->untold);
-  co_return 0;
+  co_return found->untold.empty() ? 0 : 1;
 }
 
 std::string describe_as_text(const client::TransactionDescription& each, std::int64_t now_ms) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/clamp.hpp>
 
 namespace cairn::client {
 
@@ -104,7 +105,7 @@ Bytes PartitionQueue::encode(const PendingBatch& batch) {
   if (options_.codec != record::Codec::none) {
     const auto ratio =
         static_cast<double>(bytes.size()) / static_cast<double>(batch.builder.uncompressed_size());
-    ratio_ = std::clamp(std::max(ratio, ratio_ - ratio_step), 0.01, 1.0);
+    ratio_ = clamp_value(std::max(ratio, ratio_ - ratio_step), 0.01, 1.0);
   }
   return bytes;
 }

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/protocol/messages/init_producer_id.hpp>
 
@@ -384,7 +385,7 @@ Duration Producer::Sender::pause_before_retry(const SentBatch& sent, ErrorCode c
   if (code == ErrorCode::concurrent_transactions) {  // the last one ends at this moment
     return std::min(options.retry_backoff, usual_end);
   }
-  const int doublings = std::clamp(sent.batch->attempts - 1, 0, 10);
+  const int doublings = clamp_value(sent.batch->attempts - 1, 0, 10);
   return std::min(options.retry_backoff * (1 << doublings), options.retry_backoff_max);
 }
 

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/runtime/asio.hpp>
 
 #include "control_group.hpp"
@@ -55,7 +56,7 @@ std::size_t processors() {
   if (::sched_getaffinity(0, sizeof mine, &mine) != 0) return 1;
   const auto available = static_cast<std::size_t>(CPU_COUNT(&mine));
   const auto limit = processor_limit(read_text("/proc/self/cgroup").value_or(""), read_text);
-  return limit ? std::clamp<std::size_t>(*limit / 1000, 1, available) : available;
+  return limit ? clamp_value<std::size_t>(*limit / 1000, 1, available) : available;
 }
 
 /// Others may not know the machine by the short name that it gives itself (a pod, say).

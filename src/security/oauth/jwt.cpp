@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/security/digests.hpp>
 
 #include "json.hpp"
@@ -41,7 +42,7 @@ std::optional<WallTime> time_in(const Json& claims, const std::string& name) {
   constexpr double latest = 7.25e9;
   const auto seconds = number_in(claims, name);
   if (!seconds) return std::nullopt;
-  const auto milliseconds = static_cast<std::int64_t>(std::clamp(*seconds, 0.0, latest) * 1000);
+  const auto milliseconds = static_cast<std::int64_t>(clamp_value(*seconds, 0.0, latest) * 1000);
   return WallTime(std::chrono::milliseconds(milliseconds));
 }
 

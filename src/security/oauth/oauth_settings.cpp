@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/text_encoding.hpp>
 #include <cairn/config/option.hpp>
 #include <cairn/security/digests.hpp>
@@ -92,7 +93,7 @@ std::expected<OAuthLogin, std::string> read_oauth_login(const Keys& keys, const 
       .scope = text("scope", "scope"),
       .encodes_credentials = is_true(keys("sasl.oauthbearer.header.urlencode").value_or("")),
       .renewed_after =
-          std::clamp(number_of(keys, "sasl.login.refresh.window.factor", 0.8), 0.5, 0.8)};
+          clamp_value(number_of(keys, "sasl.login.refresh.window.factor", 0.8), 0.5, 0.8)};
   const bool uses_endpoint = login.tokens.url.scheme != Url::Scheme::file;
   if (uses_endpoint && (login.client_id.empty() || login.client_secret.empty())) {
     return std::unexpected(
@@ -138,7 +139,7 @@ Result<IssuedToken> token_in_answer(std::string_view json, WallTime now) {
   issued.ends = claimed_end(issued.token.value);
   if (const auto life = number_in(*response, "expires_in"); life && !issued.ends) {
     constexpr double a_year = 365 * 86'400.0;
-    issued.ends = now + std::chrono::seconds(static_cast<int>(std::clamp(*life, 0.0, a_year)));
+    issued.ends = now + std::chrono::seconds(static_cast<int>(clamp_value(*life, 0.0, a_year)));
   }
   return issued;
 }

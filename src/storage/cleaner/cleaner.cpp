@@ -143,10 +143,10 @@ runtime::Task<> Cleaner::apply_deferred(DeferredLogs deferred) {
       environment_.deferred_retention.push_back(log);
       continue;
     }
-    log->files().retention_turn() = RetentionTurn::granted;
-    LogRow one{log};
+    log->files().compaction().retention_turn = CompactionState::Turn::granted;
+    LogRow one(LogRow::Logs{log});
     co_await logs_.apply_retention_to(std::move(one));
-    log->files().retention_turn() = RetentionTurn::own;
+    log->files().compaction().retention_turn = CompactionState::Turn::own;
     co_await runtime::let_others();
   }
 }
@@ -165,9 +165,9 @@ runtime::Task<bool> Cleaner::clean_one() {
     std::erase(in_progress_, dirtiest.log);
     co_return may_clean;
   }
-  dirtiest.log->files().set_being_cleaned(true);
+  dirtiest.log->files().compaction().is_being_cleaned = true;
   const auto report = co_await clean_log(environment_, dirtiest.log, options_, throttle_);
-  dirtiest.log->files().set_being_cleaned(false);
+  dirtiest.log->files().compaction().is_being_cleaned = false;
   std::erase(in_progress_, dirtiest.log);
   if (report) {
     note(dirtiest.log, *report);

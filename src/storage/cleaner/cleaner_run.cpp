@@ -159,8 +159,8 @@ runtime::Task<Result<CleaningReport>> CleaningRun::run(log::CleaningRange range)
 
 /// Precedes the new clean point, which ends a backlog that has no tombstones.
 runtime::Task<Result<>> CleaningRun::note_tombstones() {
-  log_->files().set_overdue_tombstone_bytes(
-      static_cast<std::int64_t>(report_.counts.overdue_tombstone_bytes));
+  log_->files().compaction().overdue_tombstone_bytes =
+      static_cast<std::int64_t>(report_.counts.overdue_tombstone_bytes);
   log::Backlog& backlog = log_->files().backlog();
   if (!backlog.exists() || MUTANT("RST15")) co_return Result<>();
   backlog.set_tombstone_bytes(static_cast<std::int64_t>(report_.counts.backlog_tombstone_bytes));

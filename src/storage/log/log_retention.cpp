@@ -110,7 +110,7 @@ runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log,
   const config::TopicTiering tiering = log.options().tiering;
   log::RetentionLimits limits = retention_limits_of(log.options());
   if (std::int64_t& bytes = limits.retention_bytes; bytes >= 0)
-    bytes += std::min(log.files().uncounted_bytes(), INT64_MAX - bytes);
+    bytes += std::min(log.files().compaction().uncounted_bytes(), INT64_MAX - bytes);
   const std::int64_t now_ms = log.environment().retention_time_ms();
   // Without uploads, a deletion moves the partition's start, so older remote records expire first.
   const bool has_older_remote = tiering.is_enabled && tiering.is_copy_disabled &&
@@ -242,7 +242,8 @@ runtime::Task<Result<bool>> PartitionLog::Retention::awaits_cleaning(log::Retent
   CO_TRY(const log::CleaningRange range, co_await settled_cleaning_range(log_));
   const bool blocks_producers = log_.health_->refuses_clients() && log_.log_end_ > backlog.end();
   if (blocks_producers || !range.precedes_retention(options_->cleaning, retention.log_start)) {
-    const bool is_due = range.is_due(options_->cleaning) || log_.files_.is_being_cleaned();
+    const bool is_due =
+        range.is_due(options_->cleaning) || log_.files_.compaction().is_being_cleaned;
     co_return is_due&& defer_to_cleaner();
   }
   if (!std::exchange(backlog.is_announced, true)) {
@@ -256,12 +257,12 @@ runtime::Task<Result<bool>> PartitionLog::Retention::awaits_cleaning(log::Retent
 /// overwrites does not cost live keys. Returns whether the cleaner will apply this one.
 bool PartitionLog::Retention::defer_to_cleaner() {
   Environment& environment = log_.environment_;
-  RetentionTurn& turn = log_.files_.retention_turn();
+  CompactionState::Turn& turn = log_.files_.compaction().retention_turn;
   const bool has_cleaner = environment.has_cleaner && environment.has_cleaner(log_);
-  if (turn == RetentionTurn::granted || !has_cleaner || log_.health_->refuses_clients() ||
+  if (turn == CompactionState::Turn::granted || !has_cleaner || log_.health_->refuses_clients() ||
       MUTANT("K15"))
     return false;
-  if (std::exchange(turn, RetentionTurn::deferred) == RetentionTurn::own)
+  if (std::exchange(turn, CompactionState::Turn::deferred) == CompactionState::Turn::own)
     environment.deferred_retention.push_back(log_.weak_from_this());
   return true;
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/checkpoint.hpp>
@@ -83,7 +84,7 @@ void PartitionLog::prefetch() const {
 
 Offset PartitionLog::last_stable() const {
   const auto unstable = producers_.first_unstable_offset();
-  return unstable ? std::clamp(*unstable, earliest(), high_watermark_) : high_watermark_;
+  return unstable ? clamp_value(*unstable, earliest(), high_watermark_) : high_watermark_;
 }
 
 Offset PartitionLog::bound_of(ReadBound bound) const {
@@ -99,7 +100,7 @@ Offset PartitionLog::bound_of(ReadBound bound) const {
 }
 
 void PartitionLog::set_high_watermark(Offset offset) {
-  const Offset clamped = std::clamp(offset, log_start_, log_end_);
+  const Offset clamped = clamp_value(offset, log_start_, log_end_);
   if (clamped == high_watermark_) return;
   high_watermark_ = clamped;
   ++environment_.high_watermark_moves;

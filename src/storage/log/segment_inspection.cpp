@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/base/required.hpp>
@@ -40,7 +41,7 @@ runtime::Task<Result<Verified>> verify_batches(PartitionLog& log, Offset from,
   LogReader reader(log);
   for (;;) {
     CO_TRY(log.usable());
-    verified.next = std::clamp(verified.next, log.log_start(), log.log_end());
+    verified.next = clamp_value(verified.next, log.log_start(), log.log_end());
     const bool has_enough = verified.bytes > 0 && verified.bytes >= max_bytes;
     if (has_enough || verified.next == log.log_end()) co_return verified;
     const auto checked = co_await inspect_at(log, verified.next, max_bytes - verified.bytes);

@@ -162,6 +162,12 @@ def test_a_text_that_is_not_written_is_a_failure(command):
     assert done.returncode == 1 and "cannot write the output" in done.stderr, done
 
 
+def test_the_printed_configuration_has_no_credentials_of_a_url():
+    command = [CAIRND, "--print-config", "--override", "cairn.console.schema.registry.url=http://reader:s3cret@127.0.0.1:1/a@b"]
+    printed = subprocess.run(command, capture_output=True, text=True, timeout=WAIT_SECONDS, check=True).stdout
+    assert "http://[hidden]@127.0.0.1:1/a@b" in printed and "s3cret" not in printed
+
+
 def test_options_without_an_effect_are_named(cli):
     cli("produce", "options", stdin="x\n")
     assert "--format has no effect" in cli.attempt("consume", "options", "-e", "--json", "-f", "%k").stderr

@@ -411,14 +411,14 @@ TEST(Cleaner, precedes_the_retention_of_a_log_that_is_due_K15) {
   const auto expires = cluster.log("expires", options);
   cluster.stage.world().run_for(1s);
   for (const auto& log : {shrinks, moves, expires}) fill(cluster.stage, log);
-  moves->files().set_moving(true);
+  moves->set_moving(true);
   cluster.apply_retention();
   cluster.stage.world().run_for(1min);
   EXPECT_EQ(shrinks->clean_point(), Offset(6));
   EXPECT_EQ(shrinks->log_start(), Offset(0));
   EXPECT_EQ(moves->log_start(), Offset(0));
   EXPECT_EQ(expires->log_start(), Offset(6));
-  moves->files().set_moving(false);
+  moves->set_moving(false);
 }
 
 TEST(Cleaner, sets_a_damaged_log_aside_and_goes_on_with_others_L33) {

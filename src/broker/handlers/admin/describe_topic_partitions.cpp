@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/metadata/topics.hpp>
 
 #include "admin.hpp"
@@ -90,7 +91,7 @@ runtime::Task<DescribeTopicPartitionsResponse> handle(Broker& broker, const Requ
   }
   const auto image = broker.image();
   const std::int32_t most = broker.effective_config()->fetch.max_request_partitions;
-  const std::int32_t room = std::clamp(request.response_partition_limit, 1, most);
+  const std::int32_t room = clamp_value(request.response_partition_limit, 1, most);
   Page page{*image, context.caller.listener, room, response};
   const std::string from = request.cursor ? request.cursor->topic_name : std::string();
   const std::int32_t from_partition = request.cursor ? request.cursor->partition_index : 0;

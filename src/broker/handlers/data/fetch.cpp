@@ -8,6 +8,7 @@
 #include <chrono>
 #include <unordered_map>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/partition/tiered_logs.hpp>
@@ -167,7 +168,7 @@ class Fetch {
   runtime::Task<> wait_and_read() {
     const int max_bytes = std::max(std::min(request_.max_bytes, broker_.config.fetch.max_bytes), 0);
     // min_bytes is capped, because a response cannot hold more than max_bytes.
-    const int min_bytes = std::clamp(request_.min_bytes, 0, max_bytes);
+    const int min_bytes = clamp_value(request_.min_bytes, 0, max_bytes);
     const partition::TieredLogs* const tiered = broker_.partitions.tiered_logs();
     ScatteredRead reads(
         broker_.shard, shards_.size(),

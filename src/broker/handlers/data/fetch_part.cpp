@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/clamp.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/base/required.hpp>
 #include <cairn/partition/partition_table.hpp>
@@ -192,7 +193,8 @@ void FetchPart::offer_remote(RemoteProgress& progress) {
     const partition::PartitionRecords records = one->partition->records();
     if (!records.is_remote(one->what.fetch_offset)) continue;  // its read reports the change
     const auto max_bytes = static_cast<std::size_t>(std::max(one->what.max_bytes, 0));
-    const std::size_t limit = std::clamp<std::size_t>(max_bytes, 1, partition::largest_remote_read);
+    const std::size_t limit =
+        clamp_value<std::size_t>(max_bytes, 1, partition::largest_remote_read);
     const partition::RemoteOffer offer =
         records.offer_remote(one->what.fetch_offset, room > 0 ? limit : 0, reader_.bound());
     room -= static_cast<std::int64_t>(limit);
