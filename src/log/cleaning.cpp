@@ -71,7 +71,9 @@ bool CleaningRange::is_due(const CleaningPolicy& policy) const {
 
 bool CleaningRange::precedes_retention(const CleaningPolicy& policy, Offset expired_end) const {
   if (expired_end >= backlog_end && !MUTANT("RST13")) return false;
-  return has_backlog() && is_due(policy) && !MUTANT("RST1");
+  // An oversized backlog may not be due yet because of min.compaction.lag.ms.
+  const bool is_needed = is_due(policy) || (is_oversized && policy.min_dirty_ratio < 1);
+  return has_backlog() && is_needed && !MUTANT("RST1");
 }
 
 CleaningRange cleaning_range(const CleaningInput& log, const CleaningPolicy& policy,

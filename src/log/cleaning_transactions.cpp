@@ -8,10 +8,11 @@
 namespace cairn::log {
 
 void CleanedTransactions::add_aborted(std::span<const AbortedTransaction> transactions) {
+  std::unordered_set<Offset> markers;
+  for (const AbortedTransaction& waiting : to_come_) markers.insert(waiting.last_offset);
   for (const AbortedTransaction& transaction : transactions) {
     // Markers have offsets of their own: each names its transaction.
-    const bool known = std::ranges::find(to_come_, transaction.last_offset,
-                                         &AbortedTransaction::last_offset) != to_come_.end();
+    const bool known = !markers.insert(transaction.last_offset).second;
     const auto aborting = aborting_.find(transaction.producer_id);
     const bool begun = aborting != aborting_.end() &&
                        aborting->second.transaction.last_offset == transaction.last_offset;

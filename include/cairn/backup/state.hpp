@@ -51,12 +51,13 @@ inline constexpr const char* inherited_keys[] = {"cleanup.policy",
                                                  "message.timestamp.type",
                                                  "retention.bytes",
                                                  "retention.ms",
+                                                 "segment.bytes",
                                                  "segment.ms"};
 inline constexpr const char* retention_keys[] = {"cleanup.policy", "retention.bytes",
                                                  "retention.ms"};
 inline constexpr const char* compaction_keys[] = {"delete.retention.ms", "max.compaction.lag.ms",
                                                   "min.cleanable.dirty.ratio",
-                                                  "min.compaction.lag.ms", "segment.bytes"};
+                                                  "min.compaction.lag.ms"};
 inline constexpr const char* tiering_keys[] = {"local.retention.bytes", "local.retention.ms"};
 
 /// How far a partition has been read. Times are in ms since 1970.

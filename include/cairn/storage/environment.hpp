@@ -68,6 +68,11 @@ class DelayedDeletes {
 };
 
 class PartitionLog;
+enum class CleanerState : std::uint8_t {
+  absent,
+  blocked,
+  ready
+};  // blocked: it has failed on the log
 using DeferredLogs = std::vector<std::weak_ptr<PartitionLog>>;
 class ShardJournal;
 
@@ -179,8 +184,8 @@ struct Environment {
   std::function<void(PartitionLog&)> on_corruption;
   /// Whether another replica may lack committed records of the log. Empty: none does.
   std::function<bool(const PartitionLog&)> has_replica_behind;
-  /// Whether a cleaner runs, and has not failed on the log. Empty: none runs.
-  std::function<bool(const PartitionLog&)> has_cleaner;
+  /// Empty: no cleaner runs.
+  std::function<CleanerState(const PartitionLog&)> cleaner_state;
   DeferredLogs deferred_retention;  // the cleaner applies it after its next round
   /// Whether the logs' options have all committed changes. Empty: they always have.
   std::function<runtime::Task<bool>()> confirm_metadata;

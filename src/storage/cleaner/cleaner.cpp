@@ -78,7 +78,7 @@ Cleaner::Cleaner(Environment& environment, runtime::Shard& shard, CleanerOptions
 }
 
 Cleaner::~Cleaner() {
-  if (tasks_ != nullptr) environment_.has_cleaner = nullptr;
+  if (tasks_ != nullptr) environment_.cleaner_state = nullptr;
 }
 
 void Cleaner::share_with(const Cleaner& first) {
@@ -98,8 +98,9 @@ void Cleaner::start(runtime::TaskGroup& tasks) {
   if (!options_.enabled) return;
   show_uncleanable();
   tasks_ = &tasks;
-  environment_.has_cleaner = [this](const PartitionLog& log) {
-    return options_.threads > 0 && !is_blocked(log);
+  environment_.cleaner_state = [this](const PartitionLog& log) {
+    if (options_.threads <= 0) return CleanerState::absent;
+    return is_blocked(log) ? CleanerState::blocked : CleanerState::ready;
   };
   hire();
 }
@@ -134,12 +135,12 @@ runtime::Task<> Cleaner::work() {
   co_await apply_deferred(std::move(deferred));
 }
 
-/// As in Kafka, a log waits on while its cleaning is in progress or paused.
+/// As in Kafka, a log waits on while its cleaning is in progress, paused or blocked.
 runtime::Task<> Cleaner::apply_deferred(DeferredLogs deferred) {
   for (const auto& each : deferred) {
     const auto log = each.lock();
     if (!log) continue;
-    if (std::ranges::count(in_progress_, log) > 0 || log->moving() || awaits_clock()) {
+    if (is_left_out(log) || awaits_clock()) {
       environment_.deferred_retention.push_back(log);
       continue;
     }

@@ -337,12 +337,16 @@ runtime::Task<Result<>> CleaningRun::clean_group(Segments group, Offset end,
                                                  log::BatchFilter& filter) {
   std::uint64_t bytes = 0;
   for (const auto& segment : group) bytes += segment->size;
-  Result<> room = co_await log_->health().check_room(environment_.disk, bytes);
-  if (!room) {
-    room.error().detail = ErrorDetail(fmt::format("no space for a copy of {} of segments",
-                                                  human_bytes(static_cast<double>(bytes))));
-    co_return room;
-  }
+  // The copy may be much smaller than the group. Clients keep half of the space during the attempt.
+  const std::uint64_t room = co_await log_->health().room(environment_.disk);
+  copy_budget_ = room >= bytes ? UINT64_MAX : room / 2;
+  const auto no_space = [bytes] {
+    auto failure = fail(ErrorCode::kafka_storage_error, Cause::no_space);
+    failure.error().detail = ErrorDetail(fmt::format("no space for a copy of {} of segments",
+                                                     human_bytes(static_cast<double>(bytes))));
+    return failure;
+  };
+  if (copy_budget_ < options_.io_buffer_size) co_return no_space();
   CleanedSegment cleaned(environment_, log_->health(), directory_, group.front()->base_offset);
   changed_ = group.size() > 1;
   Result<> done = co_await copy_group(group, end, filter, cleaned);
@@ -356,6 +360,7 @@ runtime::Task<Result<>> CleaningRun::clean_group(Segments group, Offset end,
   }
   // A .cleaned file that stayed would void the swaps of others behind it at a restart.
   if (log_->usable()) co_await cleaned.discard();
+  if (!done && has_cause(done.error(), Cause::no_space)) co_return no_space();
   co_return done;
 }
 
@@ -423,6 +428,9 @@ runtime::Task<Result<>> CleaningRun::copy_segment(std::shared_ptr<Segment> segme
     std::size_t worked = walk.position() - from;
     if (*full) {
       worked += cleaned.buffer().size();
+      if (cleaned.buffer().size() > copy_budget_)
+        co_return fail(ErrorCode::kafka_storage_error, Cause::no_space);
+      copy_budget_ -= cleaned.buffer().size();
       CO_TRY(co_await cleaned.write_out());
     }
     CO_TRY(co_await breathe(worked));

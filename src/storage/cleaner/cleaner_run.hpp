@@ -74,8 +74,9 @@ class CleaningRun {
   Segments segments_;                 // those that may be cleaned
   std::unique_ptr<log::OffsetMap> map_;
   log::CleanedTransactions transactions_;
-  bool changed_ = false;          // the group at hand is not what it was
-  bool removes_expired_ = false;  // a tombstone or a marker
+  std::uint64_t copy_budget_ = 0;  // bytes that the present copy may still write
+  bool changed_ = false;           // the group at hand is not what it was
+  bool removes_expired_ = false;   // a tombstone or a marker
   CleaningReport report_;
 };
 

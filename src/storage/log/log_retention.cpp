@@ -36,7 +36,7 @@ class PartitionLog::Retention {
  private:
   runtime::Task<Result<log::Retention>> due_beside_cleaner();
   runtime::Task<Result<bool>> awaits_cleaning(log::Retention retention);
-  bool defer_to_cleaner();
+  bool defer_to_cleaner(log::RetentionReason reason);
   runtime::Task<Result<std::size_t>> retire_segments();
   std::size_t deletable(std::size_t expired) const;
   runtime::Task<Result<std::size_t>> delete_oldest(std::size_t count, log::RetentionReason reason);
@@ -231,12 +231,12 @@ runtime::Task<Result<log::Retention>> PartitionLog::Retention::due_beside_cleane
 
 runtime::Task<Result<bool>> PartitionLog::Retention::awaits_cleaning(log::Retention retention) {
   log::Backlog& backlog = log_.files_.backlog();
-  // Segments below the log start go first, because their ages may stop the cleaner.
-  if (retention.reason == log::RetentionReason::log_start && backlog.exists()) co_return true;
+  const std::int64_t limit = options_->retention.retention_bytes;
+  const bool is_oversized = limit >= 0 && std::cmp_greater(log_.size(), limit);
   // The cleaner never takes the active segment, whose overwritten records would cost live ones.
   const bool has_active_backlog =
       std::min(backlog.end(), log_.log_end_) > log_.active().base_offset;
-  if (has_active_backlog && retention.reason == log::RetentionReason::size && !MUTANT("RST14")) {
+  if (has_active_backlog && is_oversized && !MUTANT("RST14")) {
     CO_TRY(co_await log_.roll_active(log_.log_end_));
   }
   CO_TRY(const log::CleaningRange range, co_await settled_cleaning_range(log_));
@@ -244,7 +244,7 @@ runtime::Task<Result<bool>> PartitionLog::Retention::awaits_cleaning(log::Retent
   if (blocks_producers || !range.precedes_retention(options_->cleaning, retention.log_start)) {
     const bool is_due =
         range.is_due(options_->cleaning) || log_.files_.compaction().is_being_cleaned;
-    co_return is_due&& defer_to_cleaner();
+    co_return is_due&& defer_to_cleaner(retention.reason);
   }
   if (!std::exchange(backlog.is_announced, true)) {
     logging::info("retention waits for the compaction of restored or copied records: partition={}",
@@ -255,10 +255,14 @@ runtime::Task<Result<bool>> PartitionLog::Retention::awaits_cleaning(log::Retent
 
 /// Kafka's cleaner applies the retention of compacted logs after a cleaning, so a burst of
 /// overwrites does not cost live keys. Returns whether the cleaner will apply this one.
-bool PartitionLog::Retention::defer_to_cleaner() {
+bool PartitionLog::Retention::defer_to_cleaner(log::RetentionReason reason) {
   Environment& environment = log_.environment_;
   CompactionState::Turn& turn = log_.files_.compaction().retention_turn;
-  const bool has_cleaner = environment.has_cleaner && environment.has_cleaner(log_);
+  const CleanerState state =
+      environment.cleaner_state ? environment.cleaner_state(log_) : CleanerState::absent;
+  // A failure of the cleaner must not keep records beyond retention.ms.
+  const bool has_cleaner = state == CleanerState::ready ||
+                           (state == CleanerState::blocked && reason == log::RetentionReason::size);
   if (turn == CompactionState::Turn::granted || !has_cleaner || log_.health_->refuses_clients() ||
       MUTANT("K15"))
     return false;

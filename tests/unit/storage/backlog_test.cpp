@@ -169,6 +169,12 @@ TEST_F(Backlog, is_not_needed_to_spare_the_tombstones_of_a_replica_that_is_behin
   EXPECT_FALSE(retention_deletes());
 }
 
+TEST_F(Backlog, delays_retention_until_it_is_old_enough_for_the_cleaner) {
+  stage.options.cleaning.min_lag_ms = stage.environment().retention_time_ms();
+  restore("baaa");
+  EXPECT_FALSE(retention_deletes());
+}
+
 TEST_F(Backlog, is_open_if_its_file_is_invalid) {
   for (const char* text : {"", "7", "7 x", "-1 0\n"})
     EXPECT_EQ(log::Backlog::decode(text).end(), Offset(INT64_MAX)) << text;

@@ -253,6 +253,23 @@ TEST(Cleaner, puts_a_log_off_when_there_is_no_space) {
   EXPECT_FALSE(stage.exists("00000000000000000000.log.cleaned"));
 }
 
+TEST(Cleaner, needs_space_only_for_what_it_keeps) {
+  Stage stage;
+  stage.options = compacted();
+  ASSERT_TRUE(stage.open());
+  const std::string value(100'000, 'x');
+  for (int i = 0; i < 40; ++i)
+    ASSERT_TRUE(stage.run(append_keyed(stage.log(), keyed_batch({{"a", value}}))));
+  fill(stage, stage.log());
+  const auto room = [&] { return stage.run(stage.health().room(stage.process().disk())); };
+  constexpr std::uint64_t ample = std::uint64_t{1} << 30, left = 2'000'000;
+  stage.machine().faults().space = ample;
+  stage.machine().faults().space = ample - room() + left;
+  ASSERT_LT(room(), stage.log()->size());
+  EXPECT_TRUE(stage.run(clean_now(stage.environment(), stage.log())));
+  EXPECT_LT(stage.log()->size(), 1'000U);
+}
+
 // ---- all logs ----
 
 /// Log directories with a few compacted partitions.
