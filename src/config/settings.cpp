@@ -45,7 +45,18 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 9> removed_k
      {"zookeeper.connect", "controller.quorum.voters"},
      {"zookeeper.connection.timeout.ms", ""}}};
 
+/// A line of a PEM key that lacks the backslash before it.
+bool resembles_base64(std::string_view key) {
+  constexpr std::size_t shortest = 40;
+  return key.size() >= shortest && key.find_first_of("._") == std::string_view::npos;
+}
+
 std::string unknown_key(const Setting& setting) {
+  if (resembles_base64(setting.key)) {
+    return fmt::format(
+        "{}: the line is not a setting; to continue a value, end the line before it with \\",
+        setting.where);
+  }
   auto line = fmt::format("{}: {} is not a configuration key", setting.where, setting.key);
   if (const auto* topic = find(Scope::topic, setting.key)) {
     const auto synonym = text::split(topic->synonyms, ';').front();

@@ -50,8 +50,12 @@ void Table::add(std::vector<std::string> row) {
 std::string Table::text() const {
   std::vector<std::size_t> widths;
   for (const auto& column : columns_) widths.push_back(column.size());
-  for (const auto& row : rows_) {
-    for (std::size_t i = 0; i < row.size(); i++) widths[i] = std::max(widths[i], row[i].size());
+  std::vector<std::vector<std::string>> rows = rows_;
+  for (auto& row : rows) {
+    for (std::size_t i = 0; i < row.size(); i++) {
+      row[i] = printable(row[i]);  // clients choose many of these names
+      widths[i] = std::max(widths[i], row[i].size());
+    }
   }
   std::string out;
   const auto add_line = [&](const std::vector<std::string>& row) {
@@ -65,7 +69,7 @@ std::string Table::text() const {
     out += line + '\n';
   };
   add_line(columns_);
-  for (const auto& row : rows_) add_line(row);
+  for (const auto& row : rows) add_line(row);
   return out;
 }
 

@@ -52,7 +52,7 @@ Result<Marks> read_marks(std::string_view text) {
                        entry.contains("offset") && fits_in<std::int64_t>(entry["offset"]);
     if (!whole) {
       return invalid(
-          fmt::format("expected a topic, a partition and an offset, found {}", entry.dump()));
+          fmt::format("expected a topic, a partition and an offset in entry {}", marks.size() + 1));
     }
     const PartitionIndex index(entry["partition"].get<std::int32_t>());
     const TopicPartition partition{entry["topic"].get<std::string>(), index};

@@ -84,6 +84,9 @@ void warn_of_surprises(const CLI::App& command, const Globals& globals,
   if (globals.json && command.count("--format") > 0) warn("--format has no effect with --json");
   if (command.count("--group") > 0 && arguments.group.empty())
     warn("--group is empty, so no group is used and nothing is committed");
+  const bool has_group = !arguments.group.empty() || !arguments.share.empty();
+  if (arguments.format.empty() && has_group && !globals.json)
+    warn("--format is empty, so the group consumes records that are not printed");
   if (arguments.acknowledge == "release" && !arguments.count) {
     warn(
         "released records return to this consumer at once, and the group discards them at its "

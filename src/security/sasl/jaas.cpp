@@ -178,6 +178,10 @@ std::expected<JaasEntry, std::string> read_entry(Tokens& tokens) {
       return complaint(tokens, "options are separated by spaces, not commas");
     }
     const bool has_value = tokens.take().is('=') && tokens.peek().is_text();
+    if (!has_value && !entry.options.empty()) {  // the word may be the rest of a password
+      return complaint(
+          tokens, "an option has no value; quote each value, and write \\\" for a quote in it");
+    }
     if (!has_value) {
       return complaint(tokens,
                        fmt::format("{} has no value; use {}=\"...\"", name.text, name.text));

@@ -168,6 +168,11 @@ def test_the_printed_configuration_has_no_credentials_of_a_url():
     assert "http://[hidden]@127.0.0.1:1/a@b" in printed and "s3cret" not in printed
 
 
+def test_a_table_shows_no_control_characters_of_a_client(cli):
+    cli("produce", "escaped", "--transactional-id", "clear\x1b[2J", stdin="x\n")
+    assert "clear\\x1b[2j" in cli("transaction", "list").lower()
+
+
 def test_options_without_an_effect_are_named(cli):
     cli("produce", "options", stdin="x\n")
     assert "--format has no effect" in cli.attempt("consume", "options", "-e", "--json", "-f", "%k").stderr

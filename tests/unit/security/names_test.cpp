@@ -31,6 +31,7 @@ TEST(Jaas, says_what_is_missing_and_quotes_no_value) {
   EXPECT_EQ(why("a.B required password=\"geheim\""), "an entry must end with a semicolon");
   EXPECT_EQ(why("a.B required password=\"geheim;"), "a value has no closing quotation mark");
   EXPECT_EQ(why("a.B password=\"geheim\";"), "'required' must follow a.B");
+  EXPECT_FALSE(why(R"(a.B required password="ab"S3CRET;)").contains("S3CRET"));
   EXPECT_EQ(why("a.B required password;"), "password has no value; use password=\"...\"");
   EXPECT_EQ(why(""), "an entry must begin with the name of a login module");
 }
