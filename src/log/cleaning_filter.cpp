@@ -143,7 +143,7 @@ Result<BatchFilter::Fate> BatchFilter::filter(const BatchView& batch, Bytes& to)
     const BytesView encoded = take_encoded(rest);
     if (!keeps_record(batch, *record)) continue;
     kept_.push_back({encoded, record->timestamp});
-    if (!control && !record->value) kept_tombstone_bytes_ += encoded.size();
+    if (control ? given_up : !record->value) kept_tombstone_bytes_ += encoded.size();
   }
   TRY(records.status());
   if (kept_.empty()) return drop(batch, to);

@@ -116,7 +116,7 @@ class BatchFilter {
   CleaningCounts counts_;
   std::optional<Offset> removal_end_, first_new_tombstone_end_;
   std::vector<Kept> kept_;                  // of the batch at hand
-  std::uint64_t kept_tombstone_bytes_ = 0;  // of those, as encoded
+  std::uint64_t kept_tombstone_bytes_ = 0;  // of those, with markers that no record needs
 };
 
 }  // namespace cairn::log
