@@ -24,12 +24,15 @@ std::int64_t room_of(const Volume& volume, const RestoreRequest& request) {
   return std::max<std::int64_t>(volume.free_bytes - reserve - margin, 0);
 }
 
-/// The most that a replica keeps on its disk once its closed segments are uploaded.
-std::int64_t local_limit(const PlannedTopic& topic, const TargetSpace& space) {
-  if (!topic.is_uploaded()) return INT64_MAX;
+std::int64_t segment_bytes_of(const PlannedTopic& topic, const TargetSpace& space) {
   return text::parse_integer(topic.setting("internal.segment.bytes"))
       .or_else([&] { return text::parse_integer(topic.setting("segment.bytes")); })
       .value_or(space.default_segment_bytes);
+}
+
+/// The most that a replica keeps on its disk once its closed segments are uploaded.
+std::int64_t local_limit(const PlannedTopic& topic, const TargetSpace& space) {
+  return topic.is_uploaded() ? segment_bytes_of(topic, space) : INT64_MAX;
 }
 
 /// What the replicas that are not imported yet need.
@@ -38,6 +41,7 @@ struct Demand {
   std::map<BrokerId, std::int64_t> placed = {};  // of topics that exist
   std::int64_t least = 0, most = 0;              // of new topics, for any one broker
   std::int64_t largest = 0;                      // replica of a new topic
+  std::int64_t cleaning = 0;                     // the cleaner copies one segment at a time
 };
 
 void add_new_topic(const PlannedTopic& topic, std::vector<std::int64_t> sizes, int brokers,
@@ -74,6 +78,10 @@ Demand demand_of(const RestorePlan& plan, const PartitionBytes& sizes, const Tar
     auto row = sizes.lower_bound({topic.target, PartitionIndex(0)});
     for (; row != sizes.end() && row->first.topic == topic.target; ++row) {
       local.push_back(std::min(row->second, limit));
+      if (topic.setting("cleanup.policy").contains("compact")) {
+        demand.cleaning =
+            std::max(demand.cleaning, std::min(row->second, segment_bytes_of(topic, space)));
+      }
       if (topic.exists) add_begun_partition(row->first, local.back(), space, demand);
     }
     if (!topic.exists) add_new_topic(topic, std::move(local), std::max(brokers, 1), demand);
@@ -129,6 +137,7 @@ Result<> plan_space(const RestoreRequest& request, RestorePlan& plan, const Part
                     const TargetSpace& space, int brokers) {
   note_uploads(plan);
   Demand demand = demand_of(plan, sizes, space, brokers);
+  demand.total += demand.cleaning;
   if (request.skips_space_check || MUTANT("RST4")) return {};
   std::int64_t all_room = 0, largest_room = 0;
   std::vector<std::string> tight;
@@ -138,7 +147,8 @@ Result<> plan_space(const RestoreRequest& request, RestorePlan& plan, const Part
       room += room_of(volume, request);
       largest_room = std::max(largest_room, room_of(volume, request));
     }
-    const std::int64_t placed = demand.placed[broker];
+    const bool has_replicas = demand.placed[broker] + demand.least > 0;
+    const std::int64_t placed = demand.placed[broker] + (has_replicas ? demand.cleaning : 0);
     if (placed + demand.least > room)
       return too_large(placed + demand.least, fmt::format("on broker {}", broker), room);
     if (placed + demand.most > room) tight.push_back(fmt::format("broker {}", broker));

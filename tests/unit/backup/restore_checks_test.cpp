@@ -48,6 +48,12 @@ TEST(RestoreSpace, is_compared_with_the_replicas_of_each_broker_RST4) {
   EXPECT_EQ(check_space(plan_of(1, tiered), space_of({20})), "");
 }
 
+TEST(RestoreSpace, includes_a_segment_for_the_cleaner) {
+  const Settings compacted{{"cleanup.policy", "compact"}, {"segment.bytes", "10485760"}};
+  EXPECT_THAT(check_space(plan_of(1, compacted), space_of({159})), HasSubstr("on broker 1"));
+  EXPECT_EQ(check_space(plan_of(1, compacted), space_of({160})), "");
+}
+
 TEST(RestoreSpace, counts_only_the_rest_of_an_interrupted_import) {
   RestorePlan plan = plan_of(1);
   plan.topics[0].exists = true;
