@@ -70,9 +70,9 @@ class DelayedDeletes {
 class PartitionLog;
 enum class CleanerState : std::uint8_t {
   absent,
-  blocked,
+  blocked,  // it has failed on the log
   ready
-};  // blocked: it has failed on the log
+};
 using DeferredLogs = std::vector<std::weak_ptr<PartitionLog>>;
 class ShardJournal;
 

@@ -236,12 +236,13 @@ runtime::Task<Result<bool>> PartitionLog::Retention::awaits_cleaning(log::Retent
   // The cleaner never takes the active segment, whose overwritten records would cost live ones.
   const bool has_active_backlog =
       std::min(backlog.end(), log_.log_end_) > log_.active().base_offset;
-  if (has_active_backlog && is_oversized && !MUTANT("RST14")) {
+  const bool blocks_producers = log_.health_->refuses_clients() && log_.log_end_ > backlog.end();
+  const bool may_wait = !blocks_producers && !retention.roll_active;
+  if (has_active_backlog && is_oversized && may_wait && !MUTANT("RST14")) {
     CO_TRY(co_await log_.roll_active(log_.log_end_));
   }
   CO_TRY(const log::CleaningRange range, co_await settled_cleaning_range(log_));
-  const bool blocks_producers = log_.health_->refuses_clients() && log_.log_end_ > backlog.end();
-  if (blocks_producers || !range.precedes_retention(options_->cleaning, retention.log_start)) {
+  if (!may_wait || !range.precedes_retention(options_->cleaning, retention.log_start)) {
     const bool is_due =
         range.is_due(options_->cleaning) || log_.files_.compaction().is_being_cleaned;
     co_return is_due&& defer_to_cleaner(retention.reason);

@@ -175,6 +175,17 @@ TEST_F(Backlog, delays_retention_until_it_is_old_enough_for_the_cleaner) {
   EXPECT_FALSE(retention_deletes());
 }
 
+TEST_F(Backlog, is_deleted_with_its_active_segment_if_all_has_expired) {
+  stage.options.retention.retention_bytes = 0;
+  set_importing(true);
+  import_record("a");
+  set_importing(false);
+  stage.log()->set_high_watermark(stage.log()->log_end());
+  EXPECT_TRUE(retention_deletes());
+  EXPECT_EQ(stage.log()->segment_count(), 1U);
+  EXPECT_EQ(stage.log()->log_start(), Offset(1));
+}
+
 TEST_F(Backlog, is_open_if_its_file_is_invalid) {
   for (const char* text : {"", "7", "7 x", "-1 0\n"})
     EXPECT_EQ(log::Backlog::decode(text).end(), Offset(INT64_MAX)) << text;
