@@ -230,6 +230,7 @@ TEST_F(Backlog, leaves_the_active_segment_if_that_exceeds_the_limit_RST14) {
   stage.log()->set_high_watermark(stage.log()->log_end());
   EXPECT_FALSE(retention_deletes());
   clean();
+  EXPECT_EQ(stage.log()->files().describe_cleanup().size, stage.options.retention.retention_bytes);
   EXPECT_FALSE(retention_deletes());
 }
 
