@@ -143,6 +143,7 @@ void ShardJournal::finish_answered() {
     if (spare_.size() < most_spare_submissions) spare_.push_back(std::move(submission));
   }
   answered_.set();
+  write_behind_.note_commit();
 }
 
 runtime::Task<bool> ShardJournal::wait_for(std::uint64_t submission) {

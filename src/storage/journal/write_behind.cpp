@@ -15,6 +15,7 @@ constexpr std::uint64_t most_allowances_queued = 16;  // the checkpoint writes w
 constexpr Duration least_delay = std::chrono::milliseconds(250);
 /// A rented volume counts operations, and the journal needs most of them.
 constexpr Duration least_time_per_write = std::chrono::milliseconds(1);
+constexpr Duration longest_wait_for_commit = std::chrono::milliseconds(20);
 
 }  // namespace
 
@@ -38,7 +39,7 @@ runtime::Task<> WriteBehind::run(runtime::Shard& shard, DeviceBudget& budget) {
   runtime::Clock& clock = shard.clock();
   for (Instant next{}; queued_bytes_ > allowance();) {
     next = std::max(next, queue_.front().due);
-    if (clock.now() < next) co_await clock.sleep_for(next - clock.now());
+    co_await wait_for_commit(clock, next);
     const Instant began = clock.now();
     int writes = 0;
     const DeviceBudget::Step step = [&] { return write_piece(clock.now(), writes); };
@@ -46,6 +47,13 @@ runtime::Task<> WriteBehind::run(runtime::Shard& shard, DeviceBudget& budget) {
     next = began + writes * static_cast<int>(shards_) * least_time_per_write;
   }
   is_running_ = false;
+}
+
+/// After a commit the shard is awake. A timer would wake it once more for almost every append.
+runtime::Task<> WriteBehind::wait_for_commit(runtime::Clock& clock, Instant earliest) {
+  while (clock.now() < earliest) {
+    if (!co_await committed_.wait_until(clock, earliest + longest_wait_for_commit)) break;
+  }
 }
 
 void WriteBehind::clear() {

@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 
+#include <cairn/runtime/event.hpp>
 #include <cairn/storage/journal_options.hpp>
 #include <cairn/storage/partition_log.hpp>
 
@@ -26,6 +27,8 @@ class WriteBehind {
   bool note(PartitionLog& log, const log::JournalEntry& entry);
   /// Writes until few enough bytes are left.
   runtime::Task<> run(runtime::Shard& shard, DeviceBudget& budget);
+  /// The journal has responded to a submission. A write that is due begins now.
+  void note_commit() { committed_.set(); }
   void clear();
 
  private:
@@ -44,6 +47,7 @@ class WriteBehind {
     return queued_bytes_ > allowance() && queue_.front().due <= now;
   }
   Unwritten take_oldest();
+  runtime::Task<> wait_for_commit(runtime::Clock& clock, Instant earliest);
   /// Writes at most one piece, and counts the writes for that.
   runtime::Task<> write_piece(Instant now, int& writes);
 
@@ -52,6 +56,7 @@ class WriteBehind {
   std::deque<Unwritten> queue_;  // the oldest first
   std::uint64_t queued_bytes_ = 0;
   bool is_running_ = false;
+  runtime::Event committed_;
 };
 
 }  // namespace cairn::storage

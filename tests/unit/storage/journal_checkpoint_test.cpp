@@ -22,15 +22,21 @@ class JournalCheckpoint : public testing::JournalStage {
   int count(std::string_view operation, std::string_view path) {
     return counts[fmt::format("{} {}", operation, path)];
   }
+  void postpone_checkpoints() {
+    node.journal.max_bytes = 1 << 20;
+    node.journal.checkpoint_bytes = 1 << 19;
+    node.stop();
+    ASSERT_TRUE(node.start());
+  }
   /// At a rate that a checkpoint can follow. Returns false once a commit fails.
-  bool write_slowly(int logs, int commits) {
+  bool write_slowly(int logs, int commits, Duration pause = 50ms) {
     for (int i = 0; i < commits; ++i) {
       const auto written = node->find({testing::key.topic, PartitionIndex(i % logs)});
       if (!written || !written->healthy()) return false;
       append(i % logs, 'v', 300);
       if (!node.stage.run(written->commit())) return false;
       ++committed;
-      node.stage.world().run_for(50ms);
+      node.stage.world().run_for(pause);
     }
     return true;
   }
@@ -53,10 +59,7 @@ TEST_F(JournalCheckpoint, writes_pieces_and_does_not_flush_the_file_system) {
 }
 
 TEST_F(JournalCheckpoint, appends_are_written_back_before_a_checkpoint_is_due) {
-  node.journal.max_bytes = 1 << 20;
-  node.journal.checkpoint_bytes = 1 << 19;
-  node.stop();
-  ASSERT_TRUE(node.start());
+  postpone_checkpoints();
   warm_up(2);
   count_operations();
   ASSERT_TRUE(write_slowly(2, 200));
@@ -64,6 +67,29 @@ TEST_F(JournalCheckpoint, appends_are_written_back_before_a_checkpoint_is_due) {
     EXPECT_EQ(count("sync", segment_of(i)), 0);
     EXPECT_LT(log(i)->journal().dirty_bytes(), log(i)->files().active().size / 4);
   }
+}
+
+TEST_F(JournalCheckpoint, under_load_a_write_back_begins_only_at_a_commit) {
+  postpone_checkpoints();
+  warm_up(1);
+  for (int i = 0; i < 300; ++i) {
+    ASSERT_TRUE(write_slowly(1, 1, 2ms));
+    const std::uint64_t after_commit = log(0)->journal().dirty_bytes();
+    node.stage.world().run_for(9ms);
+    ASSERT_EQ(log(0)->journal().dirty_bytes(), after_commit) << "after commit " << i;
+  }
+  EXPECT_LT(log(0)->journal().dirty_bytes(), log(0)->files().active().size / 4);
+}
+
+TEST_F(JournalCheckpoint, a_burst_is_written_back_without_a_further_commit) {
+  postpone_checkpoints();
+  warm_up(1);
+  count_operations();
+  ASSERT_TRUE(write_slowly(1, 100, 1ms));
+  ASSERT_GT(log(0)->journal().dirty_bytes(), log(0)->files().active().size / 2);
+  node.stage.world().run_for(3s);
+  EXPECT_EQ(count("sync", segment_of(0)), 0);
+  EXPECT_LT(log(0)->journal().dirty_bytes(), log(0)->files().active().size / 4);
 }
 
 TEST_F(JournalCheckpoint, a_truncation_flushes_only_its_own_log) {
