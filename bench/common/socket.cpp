@@ -49,6 +49,27 @@ Descriptor connect_to(const std::string& host, std::uint16_t port) {
   return peer;
 }
 
+Listener listen_on_loopback() {
+  Descriptor listening(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  auto* const generic = reinterpret_cast<sockaddr*>(&address);
+  socklen_t size = sizeof address;
+  if (bind(listening.number(), generic, size) != 0 || listen(listening.number(), 1) != 0 ||
+      getsockname(listening.number(), generic, &size) != 0) {
+    give_up("listen");
+  }
+  return {std::move(listening), ntohs(address.sin_port)};
+}
+
+Descriptor accept_from(const Listener& listener) {
+  Descriptor peer(accept4(listener.socket.number(), nullptr, nullptr, SOCK_CLOEXEC));
+  if (!peer.is_open()) give_up("accept");
+  set_no_delay(peer.number());
+  return peer;
+}
+
 void send_all(int socket, BytesView bytes) {
   while (!bytes.empty()) {
     const ssize_t sent = send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL);

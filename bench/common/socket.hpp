@@ -18,6 +18,15 @@ namespace cairn::bench {
 /// TCP_NODELAY set. Gives up if the peer refuses.
 Descriptor connect_to(const std::string& host, std::uint16_t port);
 
+struct Listener {
+  Descriptor socket;
+  std::uint16_t port = 0;
+};
+/// On a port that the system chooses.
+Listener listen_on_loopback();
+/// TCP_NODELAY set.
+Descriptor accept_from(const Listener& listener);
+
 void send_all(int socket, BytesView bytes);
 /// False at the end of the stream.
 bool receive_all(int socket, MutableBytes into);

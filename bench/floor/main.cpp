@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn_floor [--directory DIR]: measures the latency of fdatasync on the disk that holds DIR, the
-// lower bound of every durable acknowledgement, and prints one JSON line.
-#include <cstdlib>
-
+// lower bound of every durable acknowledgement, and prints one JSON line. With --seconds, it
+// measures the limit of a pipelined producer instead (exchange.hpp).
 #include <CLI/CLI.hpp>
 #include <unistd.h>
 
 #include "common/measure.hpp"
 #include "common/socket.hpp"
+#include "exchange.hpp"
 
 namespace cairn::bench {
 namespace {
@@ -31,10 +31,7 @@ Samples write_and_flush(const Descriptor& file) {
 }
 
 void measure_flush(const std::string& directory) {
-  std::string path = directory + "/.cairn-floor-XXXXXX";
-  const Descriptor file(mkstemp(path.data()));
-  if (!file.is_open()) give_up("create a file in " + directory);
-  unlink(path.c_str());
+  const Descriptor file = create_unnamed_file(directory);
   const Samples append = write_and_flush(file);
   const Samples overwrite = write_and_flush(file);
   Row("fdatasync")
@@ -50,8 +47,16 @@ void measure_flush(const std::string& directory) {
 
 int main(int count, char** words) {
   CLI::App app("Measures the latency of fdatasync after a write of 4 KiB.");
-  std::string directory = "/tmp";
-  app.add_option("--directory", directory, "where the file is written");
+  cairn::bench::ExchangeOptions options;
+  app.add_option("--directory", options.directory, "where the files are written");
+  app.add_option("--seconds", options.seconds, "instead, serve one producer for this time");
+  app.add_option("--batch-bytes", options.batch_bytes, "of the producer")
+      ->check(CLI::PositiveNumber);
+  app.add_option("--in-flight", options.in_flight, "of the producer")->check(CLI::PositiveNumber);
   CLI11_PARSE(app, count, words);
-  cairn::bench::measure_flush(directory);
+  if (options.seconds > 0) {
+    cairn::bench::measure_exchange(options);
+  } else {
+    cairn::bench::measure_flush(options.directory);
+  }
 }
