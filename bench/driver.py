@@ -19,6 +19,7 @@ P50 = Metric("p50_us", "p50, ms", 0.001)
 P99 = Metric("p99_us", "p99, ms", 0.001)
 
 BATCHES_16K = "--acks -1 --batch-bytes 16384 --in-flight 5"
+FLUSH, NO_FLUSH = "--config=flush.messages=1", f"--config=flush.messages={2**63 - 1}"
 SECONDS = 2
 WARM_UP = "--warm-up 0.5"
 TAIL_BYTES = 64 << 10  # stay cached, or the next append would read its first page from the disk

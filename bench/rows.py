@@ -40,6 +40,7 @@ class Setup(enum.Enum):
     THREE_NODES = enum.auto()
     TLS = enum.auto()
     SHORT_RETENTION = enum.auto()  # checked every second
+    SEPARATE_VOLUMES = enum.auto()  # a file system for each server, which no other process flushes
     LIMITED_VOLUME = enum.auto()
     ADDED_MILLISECOND = enum.auto()  # for each flush
     SLOW_NODE = enum.auto()  # 2 ms more for each flush, beside Cairn on the plain disk

@@ -10,7 +10,7 @@ import time
 from collections.abc import Iterator
 
 import driver
-import limited_volume
+import volumes
 import watch
 from protocol import SMALL_BATCH, Client, create_assigned_topic, free_port, loop_disk, until
 from rows import Context, Setup
@@ -20,7 +20,7 @@ USER, PASSWORD = "bench", "bench-secret"
 SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule required"
 SCRAM_LOGIN = f'{SCRAM_MODULE} username="{USER}" password="{PASSWORD}";'
 WARM_UP_SECONDS = {Setup.ONE_NODE: 45, Setup.THREE_NODES: 60, Setup.TLS: 30, Setup.SHORT_RETENTION: 45, Setup.LIMITED_VOLUME: 30,
-                   Setup.ADDED_MILLISECOND: 45}
+                   Setup.ADDED_MILLISECOND: 45, Setup.SEPARATE_VOLUMES: 45}
 DATA_SHARDS = {Setup.SLOW_THREE_SHARDS: 3, Setup.FRESH_EIGHT_SHARDS: 8}
 
 
@@ -29,10 +29,12 @@ def running(setup: Setup, context: Context) -> Iterator[list[Server]]:
     """The servers in the order of the page's columns. The first is the base of the ratios."""
     with tempfile.TemporaryDirectory(prefix="cairn-bench-") as root, contextlib.ExitStack() as disks:
         if setup in (Setup.LIMITED_VOLUME, Setup.EIGHT_SHARDS_LIMITED):
-            disks.enter_context(limited_volume.mounted_at(pathlib.Path(root)))
+            disks.enter_context(volumes.limited(pathlib.Path(root)))
         servers = create(setup, context, pathlib.Path(root))
         try:
             for server in servers:
+                if setup is Setup.SEPARATE_VOLUMES:
+                    disks.enter_context(volumes.separate(server.directory))
                 for node in server.nodes if setup is Setup.FRESH_FAULTY_DISKS else []:
                     server.disks[node] = disks.enter_context(contextlib.closing(loop_disk.LoopDisk(server.log_directory(node), "ext4")))
                 start(server)

@@ -16,7 +16,7 @@ def latency_row(name: str, acks: int) -> Row:
                Setup.ONE_NODE, workload, [Metric("server_us_per_record", "CPU per record, µs"), P50, P99])
 
 
-SECTION = Section("defaults", pairs=5, tables={
+SECTION = Section("defaults", pairs=5, published=("java-producer-12",), tables={
     "Kafka's tools, one node": [
         *(Row(f"java-producer-{count}", f"`kafka-producer-perf-test`, {PARTITIONS[count]}", "defaults (acks=all, idempotent)",
               Setup.ONE_NODE, java_tools.producer(count), java_tools.METRICS) for count in (1, 12)),

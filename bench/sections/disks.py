@@ -3,55 +3,28 @@
 
 import contextlib
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 import driver
 import protocol
+from default_producers import LIBRARIES, bootstrap, have_written, leaders, longest_pauses, per_library, producing
 from protocol import Client, bit_flips, record_batch, steady_clients, until, waiting
 from rows import Context, Metric, Row, Run, Sample, Section, Setup, Workload
+from sections.failover import plain_broker
 from servers import Server
 
-LIBRARIES = {steady_clients.LIBRDKAFKA: "librdkafka", steady_clients.JAVA: "Java"}
 SETTINGS = "defaults, acks=all, 3 replicas, ext4"
-PARTITIONS, RECORDS = 6, 100
+RECORDS = 100
 # The longest observation, in seconds. A server that has not recovered by then gets this figure.
 WRITE_LIMIT, READ_LIMIT = 40, 10
 SLOW_SECONDS, LATENCY_SECONDS = 30, 5  # latency is measured over the end of the slow period
 FLUSH_DELAY = 0.3
 
-Producers = dict[str, steady_clients.SteadyProducer]
 Victim = Callable[[int], int]  # gets the active controller
-
-
-def per_library(key: str, label: str, scale: float = 1, compared: bool = True) -> list[Metric]:
-    return [Metric(f"{library}_{key}", f"{name}: {label}", scale, compared) for library, name in LIBRARIES.items()]
-
-
-def bootstrap(server: Server) -> str:
-    return ",".join(server.address(node) for node in server.nodes)
-
-
-def leaders(server: Server, witness: int, topic: str) -> set[int]:
-    with contextlib.suppress(OSError, AssertionError), contextlib.closing(Client(server.address(witness))) as client:
-        return {leader for leader, _ in client.partitions(topic).values()}
-    return set()
 
 
 def choose(server: Server, victim: Victim) -> int:
     return victim(until(lambda: protocol.active_controller(server.address()), "an active controller"))
-
-
-@contextlib.contextmanager
-def producing(server: Server) -> Iterator[tuple[str, Producers]]:
-    """One producer of each library on a new topic, of which every node leads some partitions."""
-    topic = next(driver.TOPICS)
-    protocol.create_topic(server.address(), topic, PARTITIONS, len(server.nodes))
-    until(lambda: leaders(server, 1, topic) == set(server.nodes), f"the leaders of {topic}")
-    with contextlib.ExitStack() as stack:
-        producers = {library: stack.enter_context(steady_clients.SteadyProducer(library, bootstrap(server), topic, PARTITIONS))
-                     for library in LIBRARIES}
-        until(lambda: all(producer.has_written(0, RECORDS) for producer in producers.values()), "acknowledgements")
-        yield topic, producers
 
 
 def pauses(server: Server, victim: int, fault: str) -> Sample:
@@ -62,8 +35,8 @@ def pauses(server: Server, victim: int, fault: str) -> Sample:
         getattr(server.disks[victim], fault)()
         waiting.poll(lambda: (found := leaders(server, victim % 3 + 1, topic)) and victim not in found, left())
         moved = time.monotonic()
-        waiting.poll(lambda: all(producer.has_written(moved, 10) for producer in producers.values()), left())
-        sample = {f"{library}_pause": producer.longest_pause(began) for library, producer in producers.items()}
+        waiting.poll(lambda: have_written(producers, moved, 10), left())
+        sample = longest_pauses(producers, began)
         server.disks[victim].recover()
     return sample
 
@@ -125,10 +98,6 @@ def corrupt_batch(_: Context, server: Server) -> contextlib.nullcontext[Run]:
         until(lambda: all(map(leads, topics.values())), "node 1 to lead again")
         return {f"{library}_read": read(library, topic, written[topic]) for library, topic in topics.items()}
     return contextlib.nullcontext(run)
-
-
-def plain_broker(controller: int) -> int:
-    return controller % 3 + 1
 
 
 def fault_row(key: str, title: str, workload: Workload, metrics: list[Metric]) -> Row:

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 
 import driver
 import protocol
+from default_producers import have_written, longest_pauses, per_library, producing
 from protocol import SMALL_BATCH, Client, until
 from rows import README_PAIRS, Context, Metric, Row, Run, Sample, Section, Setup, Workload
 from servers import Server
@@ -110,12 +111,27 @@ def measure_pauses(server: Server, victim: int, how: signal.Signals) -> Sample:
     return {PRODUCE_PAUSE.key: producer.longest_pause_ms(began), COMMIT_PAUSE.key: committer.longest_pause_ms(began)}
 
 
-def stop_leader(how: signal.Signals, choose_victim: Callable[[int], int]) -> Workload:
+def measure_default_producers(server: Server, victim: int, how: signal.Signals) -> Sample:
+    # The producers end before the node returns, so that its return causes no measured pause.
+    with contextlib.ExitStack() as fault, producing(server) as (topic, producers):
+        began = time.monotonic()
+        fault.enter_context(unavailable(server, victim, how))
+        stopped = time.monotonic()
+        until(lambda: have_written(producers, stopped, 10), "acknowledgements after the fault")
+        sample = longest_pauses(producers, began)
+        if errors := [error for producer in producers.values() for error in producer.errors]:
+            raise RuntimeError(f"a producer failed: {errors[0]}")
+    await_in_sync(server, victim % 3 + 1, topic)
+    return sample
+
+
+def stop_leader(how: signal.Signals, choose_victim: Callable[[int], int],
+                measure: Callable[[Server, int, signal.Signals], Sample] = measure_pauses) -> Workload:
     """`choose_victim` gets the active controller, and returns the node that is made the leader and then stopped."""
     def workload(_: Context, server: Server) -> contextlib.nullcontext[Run]:
         def run() -> Sample:
             controller = until(lambda: protocol.active_controller(server.address()), "an active controller")
-            return measure_pauses(server, choose_victim(controller), how)
+            return measure(server, choose_victim(controller), how)
         return contextlib.nullcontext(run)
     return workload
 
@@ -146,21 +162,30 @@ def kill_with_many_partitions(context: Context, server: Server) -> Iterator[Run]
     yield run
 
 
-PUBLISHED = ("kill-leader", "pause-leader")
+def plain_broker(controller: int) -> int:
+    return controller % 3 + 1
 
 
 def fault_row(key: str, title: str, how: signal.Signals, choose_victim: Callable[[int], int]) -> Row:
     return Row(key, title, SETTINGS, Setup.THREE_NODES, stop_leader(how, choose_victim), [PRODUCE_PAUSE, COMMIT_PAUSE], warm_up_runs=0,
-               restarts=True, pairs=README_PAIRS if key in PUBLISHED else None)
+               restarts=True)
 
 
-FAULTS = [fault_row("kill-leader", "kill -9 of the leader", signal.SIGKILL, lambda controller: controller % 3 + 1),
+def clients_row(key: str, title: str, how: signal.Signals) -> Row:
+    return Row(key, title, SETTINGS, Setup.THREE_NODES, stop_leader(how, plain_broker, measure_default_producers),
+               per_library("pause", "longest pause, s"), warm_up_runs=0, restarts=True, pairs=README_PAIRS)
+
+
+CLIENTS = [clients_row("kill-clients", "kill -9 of a leader", signal.SIGKILL),
+           clients_row("pause-clients", "SIGSTOP of a leader", signal.SIGSTOP)]
+FAULTS = [fault_row("kill-leader", "kill -9 of the leader", signal.SIGKILL, plain_broker),
           fault_row("kill-controller", "kill -9 of leader and active controller", signal.SIGKILL, lambda controller: controller),
-          fault_row("stop-leader", "SIGTERM of the leader", signal.SIGTERM, lambda controller: controller % 3 + 1),
-          fault_row("pause-leader", "SIGSTOP of the leader", signal.SIGSTOP, lambda controller: controller % 3 + 1)]
+          fault_row("stop-leader", "SIGTERM of the leader", signal.SIGTERM, plain_broker),
+          fault_row("pause-leader", "SIGSTOP of the leader", signal.SIGSTOP, plain_broker)]
 
-SECTION = Section("failover", pairs=2, published=PUBLISHED, tables={
-    "Fault": [
+SECTION = Section("failover", pairs=2, published=tuple(row.key for row in CLIENTS), tables={
+    "Fault": CLIENTS,
+    "With retries after 2 ms": [
         *FAULTS,
         Row("kill-many-partitions", "kill -9 of a node in a cluster with 100,000 empty partitions", "defaults, 3 replicas",
             Setup.FRESH_THREE_NODES, kill_with_many_partitions,

@@ -2,15 +2,14 @@
 """Cairn on a volume behind a network, which bench/slow_flush imitates. Kafka does not flush records, so it runs on the plain disk."""
 
 from lasting_loads import full_load, steady
-from rows import README_PAIRS, Metric, Row, Section, Setup
+from rows import Metric, Row, Section, Setup
 from sections.sustained import AT_FULL_LOAD, CORES, LARGE_BATCHES, MOST_BYTES, SMALL_BATCHES
 
 ACKNOWLEDGEMENT = [Metric("ack_p50_us", "p50, ms", 0.001), Metric("ack_p99_us", "p99, ms", 0.001), CORES]
 RECORDS = steady("--batch-bytes 1 --record-bytes 1000 --rate 1000", 12)
 
 LATENCY = [
-    Row("slow-three", "Three nodes", "defaults", Setup.SLOW_THREE_NODES, RECORDS, ACKNOWLEDGEMENT, warm_up_runs=0, pairs=README_PAIRS,
-        cairn_only=True),
+    Row("slow-three", "Three nodes", "defaults", Setup.SLOW_THREE_NODES, RECORDS, ACKNOWLEDGEMENT, cairn_only=True),
     Row("slow-three-shards", "Three nodes", "3 shards", Setup.SLOW_THREE_SHARDS, RECORDS, ACKNOWLEDGEMENT, cairn_only=True),
     Row("slow-one", "One node", "defaults", Setup.SLOW_NODE, RECORDS, ACKNOWLEDGEMENT, cairn_only=True)]
 THROUGHPUT = [

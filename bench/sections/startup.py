@@ -123,6 +123,7 @@ def row(key: str, title: str, workload: Workload, metrics: list[Metric], cairn_o
 
 
 COLD_START = [Metric("seconds", "until all partitions serve, s"), Metric("kib_per_partition", "memory per partition, KiB")]
+NEW_CLUSTER = [Metric("seconds", "until a group has read a record, s")]
 
 CLEAN_RESTART = row("restart-clean", "Restart after SIGTERM, one partition", clean_restart, [
     FIRST_ACK, Metric("idle_kib", "idle memory, MiB", 1 / 1024),
@@ -138,6 +139,6 @@ SECTION = Section("startup", published=("restart-clean", "restart-eight-shards",
         row("cold-start-2000", "Cold start, 2,000 written partitions", cold_start(2_000), COLD_START),
         row("cold-start-100000", "Cold start, 100,000 written partitions", cold_start(100_000), COLD_START, cairn_only=True)],
     "A new cluster for a test": [
-        row(f"new-{nodes}", title, new_cluster(nodes), [Metric("seconds", "until a group has read a record, s")])
-        for nodes, title in ((1, "One broker"), (3, "Three brokers"))],
+        dataclasses.replace(row("new-1", "One broker", new_cluster(1), NEW_CLUSTER), pairs=README_PAIRS),
+        row("new-3", "Three brokers", new_cluster(3), NEW_CLUSTER)],
 })

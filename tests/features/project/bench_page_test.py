@@ -45,7 +45,7 @@ def test_the_page_has_only_the_published_rows_and_the_details_have_the_measured_
     del results.rows["stop-leader"]
     assert run.publish(SECTIONS["failover"], results, markdown) == []
     published, details = markdown.read_text(), markdown.with_name("DETAILS.md").read_text()
-    assert "| kill -9 of the leader |" in published and "| kill -9 of leader and active controller |" not in published
+    assert "| kill -9 of a leader |" in published and "| kill -9 of leader and active controller |" not in published
     assert "| kill -9 of leader and active controller |" in details and "| SIGTERM of the leader |" not in details
 
 
