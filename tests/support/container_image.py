@@ -50,18 +50,28 @@ def find_compose():
     return ["docker-compose"] if shutil.which("docker-compose") else skip_for_docker("no Docker Compose")
 
 
+def write_symbols(program, folder):
+    """Without the debug information of a test build, which would take long to compress."""
+    reduced = folder / "reduced"
+    run("strip", "--strip-debug", "-o", reduced, program)
+    run("cmake", "-Dobjcopy=objcopy", f"-Dprogram={reduced}", f"-Doutput={folder}/cairnd.debug", "-P", ROOT / "cmake/write_symbols.cmake")
+    reduced.unlink()
+
+
 @contextlib.contextmanager
 def built_image(name, source=ROOT, programs=CAIRND.parent):
     """Builds the image, and removes it at the end. `source` holds the folder docker, and `programs` holds cairnd and cairn."""
     with tempfile.TemporaryDirectory(prefix="cairn-image-") as folder:
         context = pathlib.Path(folder)
         later_stages = (source / "docker/Dockerfile").read_text().split("\nFROM ", 2)[2]
-        later_stages = re.sub(r"--from=build (\S+/)(\w+) \S+/(\w+)", r"\2 \3", later_stages)
+        later_stages = re.sub(r"/source/\S*/", "", later_stages.replace("--from=build ", ""))
         settings = " ".join(f"{name}={value}" for name, value in NO_LEAKS.items())
         (context / "Dockerfile").write_text(re.sub(r"^FROM .*", rf"\g<0>\nENV {settings}", "FROM " + later_stages, flags=re.M))
         shutil.copytree(source / "docker", context / "docker")
         for program in (CAIRND, CAIRN):
             run("strip", "-o", context / program.name, programs / program.name)
+        if "cairnd.debug.gz" in later_stages:  # not before 0.5.0
+            write_symbols(programs / CAIRND.name, context)
         run("docker", "build", "--network", "host", "--tag", name, context, seconds=4 * WAIT_SECONDS)
     try:
         yield name

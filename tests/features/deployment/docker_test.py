@@ -9,10 +9,12 @@ gives it an engine where only Debian's packages are).
 The cases that take `composition` are steps of one scenario, and depend on their order in this file.
 """
 import datetime
+import gzip
 import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import threading
 import time
@@ -320,3 +322,20 @@ def test_without_variables_it_is_one_node_at_localhost(image):
         docker("exec", container, "cairn", "topic", "create", "inside")  # advertised is localhost:9092
     finally:
         docker("rm", "--force", container)
+
+
+def test_the_symbols_of_the_image_resolve_a_crash(image, folder):
+    container = run_alone({}, {})
+    try:
+        wait_for(lambda: is_healthy(container), "healthy")
+        docker("kill", "--signal", "SEGV", container)
+        assert docker("wait", container) == str(128 + signal.SIGSEGV)
+        log = subprocess.run(["docker", "logs", container], capture_output=True, text=True, timeout=WAIT_SECONDS).stderr
+        docker("cp", f"{container}:/usr/local/lib/cairn/cairnd.debug.gz", folder)
+    finally:
+        docker("rm", "--force", container)
+    (folder / "cairnd.debug").write_bytes(gzip.decompress((folder / "cairnd.debug.gz").read_bytes()))
+    addresses = re.findall(r"cairnd\(\+(0x\w+)", log.partition(" crashed: signal=SIGSEGV")[2])
+    assert addresses, log
+    functions = run("addr2line", "-fCe", folder / "cairnd.debug", *addresses).splitlines()
+    assert "main" in functions and any("cairn::runtime" in one for one in functions), functions
