@@ -82,7 +82,9 @@ def test_leaders_return_under_a_producer_without_idempotence(server):
         with assigned_consumer(cluster, "t") as consumer:
             stored = read_until(consumer, sent[-1:])
         print(f"{len(stored) - len(sent)} of {len(sent)} records were repeated")
-        assert list(dict.fromkeys(stored)) == sent
+        assert sorted(set(stored)) == sent
+        # Without idempotence, Kafka can reorder them at a leader change.
+        assert server is not Cairn or list(dict.fromkeys(stored)) == sent
 
 
 def test_a_migrated_cluster_only_proposes_and_returns_to_kafka_during_a_move(folder):
