@@ -225,7 +225,7 @@ GUARDS = {
     "L33-snapshot": Guard("startup keeps the state of producers whose batches were deleted", "storage",
         "OutlivedBatch.is_known_by_the_snapshot*_L33"),
     "L33-snapshot-sync": Guard("producer state is flushed before its batches are deleted", "storage",
-        "Recovery.brings_no_retired_segment_back*"),
+        "OutlivedBatch.is_known_through_a_power_loss_I6"),
     "L33-swap-readers": Guard("a reader repeats its lookup after a segment swap", "storage",
         "Cleaner.hides_no_time_from_who_looks_while_it_swaps_L33"),
     "L33-swap-sync": Guard("each step of a segment swap is flushed", "storage",

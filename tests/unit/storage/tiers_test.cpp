@@ -51,22 +51,39 @@ TEST(TieredLog, without_uploads_expires_local_segments_only_after_the_remote_one
   EXPECT_EQ(stage.run(stage.log()->delete_old_segments()), 3U);
 }
 
-TEST(TieredLog, keeps_its_segments_if_it_becomes_tiered_during_a_retention_pass) {
-  Stage stage;
-  stage.options.roll.segment_bytes = 4'000;
-  stage.options.retention.retention_bytes = 1;
-  ASSERT_TRUE(stage.open());
-  for (int i = 0; i < 14; ++i)
-    ASSERT_TRUE(stage.append(make_batch({.records = 1, .value_size = 900})));
-  stage.log()->set_high_watermark(Offset(14));
+/// Makes the log tiered at that disk operation of a retention pass. Returns its start at that
+/// moment, or nothing if the pass has fewer operations.
+std::optional<Offset> become_tiered_during_retention(Stage& stage, int operation) {
+  std::optional<Offset> start;
   stage.options.tiering.is_enabled = true;
-  stage.machine().faults().fails = [&stage](std::string_view, const std::string&) {
+  stage.machine().faults().fails = [&](std::string_view, const std::string&) {
+    if (operation-- != 0) return false;
     stage.log()->configure(stage.options);
+    start = stage.log()->log_start();
     return false;
   };
-  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()), 0U);
+  EXPECT_TRUE(stage.run(stage.log()->delete_old_segments()));
   stage.machine().faults().fails = nullptr;
-  EXPECT_EQ(stage.log()->log_start(), Offset(0));
+  return start;
+}
+
+TEST(TieredLog, keeps_its_segments_if_it_becomes_tiered_during_a_retention_pass) {
+  for (int operation = 0;; ++operation) {
+    Stage stage;
+    stage.options.roll.segment_bytes = 4'000;
+    stage.options.retention.retention_bytes = 1;
+    ASSERT_TRUE(stage.open());
+    for (int i = 0; i < 14; ++i)
+      ASSERT_TRUE(stage.append(make_batch({.records = 1, .value_size = 900})));
+    stage.log()->set_high_watermark(Offset(14));
+    const std::optional<Offset> start = become_tiered_during_retention(stage, operation);
+    if (!start) {
+      EXPECT_GT(operation, 0);
+      EXPECT_GT(stage.log()->log_start(), Offset(0)) << "without a change, the pass deletes";
+      break;
+    }
+    ASSERT_EQ(stage.log()->log_start(), start) << "at operation " << operation;
+  }
 }
 
 /// Returns whether the restart finished within that many disk operations.
