@@ -171,21 +171,21 @@ def fault_row(key: str, title: str, how: signal.Signals, choose_victim: Callable
                restarts=True)
 
 
-def clients_row(key: str, title: str, how: signal.Signals) -> Row:
+def clients_row(key: str, title: str, how: signal.Signals, pairs: int | None = None) -> Row:
     return Row(key, title, SETTINGS, Setup.THREE_NODES, stop_leader(how, plain_broker, measure_default_producers),
-               per_library("pause", "longest pause, s"), warm_up_runs=0, restarts=True, pairs=README_PAIRS)
+               per_library("pause", "longest pause, s"), warm_up_runs=0, restarts=True, pairs=pairs)
 
 
-CLIENTS = [clients_row("kill-clients", "kill -9 of a leader", signal.SIGKILL),
+CLIENTS = [clients_row("kill-clients", "kill -9 of a leader", signal.SIGKILL, README_PAIRS),
            clients_row("pause-clients", "SIGSTOP of a leader", signal.SIGSTOP)]
 FAULTS = [fault_row("kill-leader", "kill -9 of the leader", signal.SIGKILL, plain_broker),
           fault_row("kill-controller", "kill -9 of leader and active controller", signal.SIGKILL, lambda controller: controller),
           fault_row("stop-leader", "SIGTERM of the leader", signal.SIGTERM, plain_broker),
           fault_row("pause-leader", "SIGSTOP of the leader", signal.SIGSTOP, plain_broker)]
 
-SECTION = Section("failover", pairs=2, published=tuple(row.key for row in CLIENTS), tables={
-    "Fault": CLIENTS,
-    "With retries after 2 ms": [
+SECTION = Section("failover", pairs=2, published=("kill-clients", "pause-clients", "pause-leader"), tables={
+    "Default clients": CLIENTS,
+    "Short timeouts": [
         *FAULTS,
         Row("kill-many-partitions", "kill -9 of a node in a cluster with 100,000 empty partitions", "defaults, 3 replicas",
             Setup.FRESH_THREE_NODES, kill_with_many_partitions,
