@@ -242,5 +242,5 @@ REMOTE_ROWS = [
         Metric("longest_gap_s", "longest time without an exact point, s"), Metric("copy_s", "duration of the copy, s"),
         Metric("peak_kib", "peak memory, MiB", 1 / 1024))]
 
-SECTION = Section("backup", pairs=2, published=tuple(one.key for one in ROWS + REMOTE_ROWS),
+SECTION = Section("backup", pairs=2, published=tuple(one.key for one in ROWS + REMOTE_ROWS if one.key != "backup-1000"),
                   tables={"One node": ROWS, "A store with 30 ms and 50 MB/s": REMOTE_ROWS})

@@ -17,5 +17,5 @@ THROUGHPUT = [
         full_load(f"{batches} --connections 4", 12, MOST_BYTES), AT_FULL_LOAD, warm_up_runs=0)
     for size, batches in ((16, SMALL_BATCHES), (128, LARGE_BATCHES))]
 
-SECTION = Section("slow-volume", pairs=2, wide=True, published=tuple(row.key for row in LATENCY + THROUGHPUT),
+SECTION = Section("slow-volume", pairs=2, wide=True, published=("slow-three", "slow-one", *(row.key for row in THROUGHPUT)),
                   tables={"Acknowledgement at 1,000 records/s": LATENCY, "At full load, 1 ms added": THROUGHPUT})
