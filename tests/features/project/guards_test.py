@@ -487,7 +487,7 @@ def programs():
 
 
 SIMULATED = [name for name, guard in GUARDS.items() if guard.module == "simulation"]
-FIRST_SEEDS = {"U16": 32}  # few seeds find this guard, and a search from seed 1 takes minutes
+FIRST_SEEDS = {"U16": 64}  # few seeds find this guard, and a search from seed 1 takes minutes
 
 
 @NEEDS_MUTANTS
