@@ -126,8 +126,9 @@ runtime::Task<Result<>> LogMove::copy_some() {
   }
   CO_TRY(co_await copy_->health().check_room(log_->environment().disk, records.size()));
   // The cleaner may have left nothing where the log starts: the start stays where it is (I27).
+  // If the log starts inside a batch, the copy takes that batch whole.
   const Offset start = std::min(first->base_offset(), from);
-  if (copy_->log_end() < log_->log_start() && copy_->log_end() != start) {
+  if (copy_->log_end() <= log_->log_start() && copy_->log_end() != start) {
     CO_TRY(co_await restart_copy(*copy_, *log_, start));
   }
   const auto appended = co_await copy_->append_as_follower(records);

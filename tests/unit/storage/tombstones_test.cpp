@@ -117,6 +117,26 @@ TEST_F(Tombstones, are_not_missed_by_a_move_that_resumes_K9) {
   EXPECT_FALSE(has(*copy, "old"));
 }
 
+TEST_F(Tombstones, restart_a_move_whose_log_starts_inside_a_batch_K9) {
+  ASSERT_TRUE(stage.append(keyed_batch({{"before", "trimmed"}, {"after", "kept"}}), Epoch(1)));
+  OpenLog request = stage.request();
+  request.directory += "-copy";
+  const auto copy =
+      stage.run(PartitionLog::open(stage.environment(), stage.health(), request)).value();
+  IoThrottle throttle(stage.process().clock(), 1e9);
+  LogMove interrupted(stage.log(), copy);
+  ASSERT_TRUE(stage.run(interrupted.catch_up(throttle)));
+  ASSERT_TRUE(stage.append(keyed_batch({{"key", "new"}}), Epoch(1)));
+  delete_key();
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(fill_and_clean());
+  ASSERT_TRUE(stage.run(stage.log()->advance_log_start(Offset(2))));
+  LogMove resumed(stage.log(), copy);
+  ASSERT_TRUE(stage.run(resumed.catch_up(throttle)));
+  EXPECT_EQ(copy->log_end(), stage.log()->log_end());
+  EXPECT_TRUE(has(*copy, "kept"));
+  EXPECT_FALSE(has(*copy, "old"));
+}
+
 using AbortedRecords = Tombstones;
 
 TEST_F(AbortedRecords, replace_no_committed_record_if_their_index_is_missing_K13) {
