@@ -60,6 +60,14 @@ set(CMAKE_EXE_LINKER_FLAGS_DEV "-fsanitize=address,undefined ${CAIRN_UNUSED_FLAG
 set(CMAKE_CXX_FLAGS_THREADS "-O1 -g1 -fsanitize=thread")
 set(CMAKE_EXE_LINKER_FLAGS_THREADS "-fsanitize=thread ${CAIRN_UNUSED_FLAGS_AT_LINK}")
 set(CMAKE_CXX_FLAGS_TEST "-O1")
+# All processes of a program count in one mapped file (%c%m), so a killed node loses no count. The updates are
+# atomic because llvm-cov subtracts counters: after a lost update, a branch that never ran would appear covered.
+set(CMAKE_CXX_FLAGS_COVERAGE "-O1 ${CAIRN_MEDIUM_THRESHOLD} -fprofile-instr-generate=${PROJECT_BINARY_DIR}/profiles/%c%m.profraw \
+-fcoverage-mapping -fprofile-update=atomic -mllvm -runtime-counter-relocation")
+set(CMAKE_EXE_LINKER_FLAGS_COVERAGE "${CAIRN_UNUSED_FLAGS_AT_LINK}")
+if(CMAKE_BUILD_TYPE STREQUAL "Coverage" AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  message(FATAL_ERROR "The preset coverage needs Clang: set CXX to it")
+endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64|amd64)$")
   string(APPEND CMAKE_CXX_FLAGS_RELEASE " -march=x86-64-v2 -mtune=generic")
