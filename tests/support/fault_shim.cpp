@@ -61,6 +61,7 @@ enum class Kind : std::uint32_t {
   make_directory,
   names_synced,
   sync_failed,
+  all_synced,
 };
 
 struct Header {
@@ -317,6 +318,14 @@ ssize_t preadv2(int descriptor, const iovec* parts, int count, off_t offset, int
 
 int fsync(int descriptor) { return sync_file(descriptor, REAL(fsync)); }
 int fdatasync(int descriptor) { return sync_file(descriptor, REAL(fdatasync)); }
+
+int syncfs(int descriptor) {
+  Shim& here = shim();
+  if (!here.file(descriptor).ours) return REAL(syncfs)(descriptor);
+  here.note({.kind = Kind::all_synced});
+  if (here.control->sync_delay_us) usleep(here.control->sync_delay_us);
+  return 0;
+}
 
 int ftruncate(int descriptor, off_t size) {
   Shim& here = shim();

@@ -16,7 +16,7 @@ FIELDS = ["failing", "error", "failures_ppm", "short_ppm", "sync_delay_us", "jou
           "read_delay_us", "reorder_us"]
 ONLY = 4 * len(FIELDS), 32
 HEADER = struct.Struct("=IIQQQQQ")
-KINDS = [None, "write", "truncate", "synced", "create", "rename", "unlink", "mkdir", "names_synced", "sync_failed"]
+KINDS = [None, "write", "truncate", "synced", "create", "rename", "unlink", "mkdir", "names_synced", "sync_failed", "all_synced"]
 
 
 class FaultyDisk:
@@ -75,9 +75,13 @@ class FaultyDisk:
                 data.pop(inode, None)
             elif kind == "sync_failed":  # called clean, and never written
                 lost += data.pop(inode, [])
+            elif kind == "all_synced":
+                data, names = {}, []
             elif kind == "names_synced":
                 names = [(n, r) for n, r in names if all(str(pathlib.Path(p).parent) != paths[0] for p in r[1])]
             else:
+                if kind == "rename":  # the journal cannot follow the names in a directory that moves
+                    names = [(n, r) for n, r in names if not r[1][0].startswith(paths[0] + "/")]
                 names.append((number, record))
         undone = lost + [change for changes in data.values() for change in changes if random.random() >= keep]
         first = random.randint(0, len(names)) if keep else 0  # the file system keeps its order
@@ -102,10 +106,11 @@ class FaultyDisk:
         elif kind == "create":
             pathlib.Path(paths[0]).unlink(missing_ok=True)
         elif kind == "unlink":
-            os.link(backup, paths[0])
+            if not os.path.exists(paths[0]):  # the kill may have come between the record and its change
+                os.link(backup, paths[0])
         elif kind == "mkdir":
             shutil.rmtree(paths[0], ignore_errors=True)
-        elif kind == "rename":
+        elif kind == "rename" and os.path.exists(paths[1]) and not os.path.exists(paths[0]):
             os.rename(paths[1], paths[0])
             if inode:
                 os.link(backup, paths[1])
