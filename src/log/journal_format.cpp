@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/crc32c.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/journal_format.hpp>
@@ -98,6 +99,7 @@ std::size_t JournalEntry::header_size() const { return fixed_entry_bytes + topic
 
 void JournalReleases::add(std::uint64_t number, const JournalEntry& release) {
   auto& known = releases_[{release.topic_id, release.partition, std::string(release.topic)}];
+  ASSERT(known.empty() || known.back().number < number, "releases are added in their order");
   while (!known.empty() && known.back().before_segment <= release.segment) known.pop_back();
   known.push_back({number, release.segment});
 }
@@ -110,6 +112,8 @@ bool JournalReleases::covers(std::uint64_t number, const JournalEntry& entry) co
 }
 
 void encode_journal_entry(const JournalEntry& entry, MutableBytes into) {
+  ASSERT(into.size() == entry.header_size(), "an entry's header fills its space");
+  ASSERT(entry.topic.size() <= UINT8_MAX, "the length of a topic's name fits one byte");
   std::byte* at = into.data();
   put_field(at, entry.topic_id.high);
   put_field(at, entry.topic_id.low);
@@ -125,6 +129,9 @@ void encode_journal_entry(const JournalEntry& entry, MutableBytes into) {
 
 void seal_journal_record(MutableBytes record, std::uint64_t salt, std::uint64_t sequence,
                          std::uint8_t overlap) {
+  ASSERT(record.size() >= journal_record_header && record.size() <= largest_extent,
+         "a record has a header, and fits an extent");
+  ASSERT(sequence >> sequence_bits == 0, "the sequence number leaves room for the overlap");
   std::byte* at = record.data() + 4;
   put_field(at, static_cast<std::uint32_t>(record.size()));
   put_field(at, salt);
@@ -133,6 +140,7 @@ void seal_journal_record(MutableBytes record, std::uint64_t salt, std::uint64_t 
 }
 
 void JournalContinuity::add(const JournalRecord& record) {
+  ASSERT(record.sequence >= next_, "live records are added once, in their order");
   if (record.sequence > next_ && !first_gap_) first_gap_ = {next_, record.sequence - 1};
   const std::uint64_t in_flight = MUTANT("J17") ? 1 : record.overlap + 1U;
   durable_ = std::max(durable_, record.sequence - std::min(record.sequence, in_flight));

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/journal_scan.hpp>
 #include <cairn/log/recovery.hpp>
@@ -86,6 +87,7 @@ std::size_t JournalScan::piece_bytes() const {
 }
 
 void JournalScan::add_piece(std::uint64_t offset, BytesView piece) {
+  ASSERT(records.empty() || records.back().offset < offset, "pieces are added in their order");
   const std::size_t block = block_bytes();
   const auto is_release = [](const JournalRecord::Append& one) { return one.entry.is_release(); };
   for (std::size_t at = 0; at + journal_record_header <= piece.size();) {

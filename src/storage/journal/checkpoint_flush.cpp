@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
+
 #include "directories/parallel.hpp"
 
 namespace cairn::storage {
@@ -29,6 +31,7 @@ CheckpointFlush::CheckpointFlush(Owner owner, std::vector<JournaledLog> logs)
 }
 
 runtime::Task<> CheckpointFlush::step(Urgency urgency) {
+  ASSERT(next_ < entries_.size(), "a step has a log to flush");
   switch (urgency) {
     case Urgency::none:
       return write_one_piece();

@@ -61,9 +61,21 @@ void Journal::Progress::check() const {
   ASSERT(released <= checkpointed && checkpointed <= last, "only a checkpoint releases records");
 }
 
+void Journal::check_extents() const {
+  ASSERT((state_ == State::absent) == (file_ == nullptr), "only an absent journal has no file");
+  ASSERT((free_.size() + used_.size()) * options_.extent_bytes <= size(),
+         "every extent is a part of the file");
+  ASSERT(used_.empty() == (progress_.released == progress_.last),
+         "extents are in use exactly while records are live");
+  ASSERT(used_.empty() || used_.front().first_record == progress_.released + 1,
+         "the oldest extent begins with the oldest live record");
+}
+
 // ---- records ----
 
 runtime::Task<std::uint64_t> Journal::append(BytesView entries, std::size_t new_dirty_logs) {
+  ASSERT(!entries.empty(), "a submission has entries");
+  ASSERT(!place_.is_taken || !pending_.empty(), "the record that gathers is pending");
   dirty_logs_ += new_dirty_logs;
   const bool fits =
       place_.is_taken && pending_.back().buffer.size() + entries.size() <= place_.room;
@@ -74,6 +86,7 @@ runtime::Task<std::uint64_t> Journal::append(BytesView entries, std::size_t new_
   std::ranges::copy(entries, pending_.back().buffer.extend(entries.size()).begin());
   start_writer();
   const std::uint64_t record = progress_.last;
+  ASSERT(progress_.durable() < record, "entries join a record whose write has not begun");
   while (progress_.durable() < record) {
     if (state_ != State::active || !co_await written_.wait()) co_return 0;
   }
@@ -98,10 +111,7 @@ bool Journal::begin_record(std::size_t first_entries) {
   end_record();
   if (place_.room < needed) {
     if (free_.empty()) return false;
-    place_ = {.offset = free_.front(), .room = options_.extent_bytes};
-    used_.push_back({free_.front(), progress_.last + 1});
-    free_.pop_front();
-    plan_maintenance();
+    take_extent();
   }
   Record& record = pending_.emplace_back();
   record.sequence = ++progress_.last;
@@ -113,6 +123,16 @@ bool Journal::begin_record(std::size_t first_entries) {
   record.buffer.extend(log::journal_record_header);
   place_.is_taken = true;
   return true;
+}
+
+void Journal::take_extent() {
+  const std::uint64_t offset = free_.front();
+  free_.pop_front();
+  ASSERT(std::ranges::find(used_, offset, &UsedExtent::offset) == used_.end(),
+         "an extent is reused only after its release");
+  place_ = {.offset = offset, .room = options_.extent_bytes};
+  used_.push_back({offset, progress_.last + 1});
+  plan_maintenance();
 }
 
 /// The record that gathers takes no more appends.
@@ -149,6 +169,13 @@ runtime::Task<> Journal::write_first_pending() {
   Record record = std::move(pending_.front());
   pending_.pop_front();
   start_writer();
+  ASSERT(record.length > log::journal_record_header, "a record has ended before its write");
+  ASSERT(record.sequence > progress_.durable(), "a record is written once");
+  ASSERT(!used_.empty() && used_.front().first_record <= record.sequence,
+         "a record is written to an extent that is in use");
+  ASSERT(
+      record.offset >= log::journal_extents_start && record.offset + record.buffer.size() <= size(),
+      "a record overwrites neither the header nor the end of the file");
   const std::shared_ptr<JournalFile> file = file_;
   const auto overlap = static_cast<std::uint8_t>(progress_.written.overlap_of(record.sequence));
   log::seal_journal_record(record.buffer.bytes().first(record.length), file->salt(),
@@ -267,6 +294,8 @@ runtime::Task<Result<>> Journal::add_extent() {
 }
 
 runtime::Task<Result<>> Journal::create_file() {
+  check_extents();
+  ASSERT(state_ == State::absent && pending_.empty(), "a new file replaces no live record");
   // Creating the marker would also create a log directory that was removed or unmounted.
   if (health_.check_in_place) {
     if (!co_await health_.check_in_place()) {
@@ -333,8 +362,9 @@ runtime::Task<Result<>> Journal::close() {
   co_return done;
 }
 
-/// REQUIRES: checkpoint_turn_.
 runtime::Task<Result<>> Journal::checkpoint() {
+  ASSERT(checkpoint_turn_.is_taken(), "a checkpoint holds its turn");
+  check_extents();
   if (state_ == State::absent) co_return Result<>();
   if (!health_.online()) co_return fail(ErrorCode::kafka_storage_error, "the directory is offline");
   const bool removes = state_ == State::retiring;  // then no later record can follow
@@ -403,7 +433,7 @@ runtime::Task<Result<>> Journal::release_flushed(std::uint64_t last, bool remove
     note_write_failure(written.error());
     co_return written;
   }
-  ASSERT(last >= progress_.released, "checkpoints run one at a time");
+  ASSERT(last == progress_.checkpointed, "checkpoints run one at a time");
   while (!pending_.empty() && pending_.front().sequence <= last) pending_.pop_front();
   progress_.written.skip_to(last);
   progress_.released = last;
@@ -422,6 +452,7 @@ runtime::Task<Result<>> Journal::release_flushed(std::uint64_t last, bool remove
     free_.clear();
     activity_.is_wanted = false;
   }
+  check_extents();
   co_return Result<>();
 }
 

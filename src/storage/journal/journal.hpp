@@ -102,12 +102,14 @@ class Journal {
   bool is_closing() const { return options_.max_bytes == 0; }
   bool begin_record(std::size_t first_entries);
   void end_record();
+  void take_extent();
   bool may_write() const;
   void start_writer();
   runtime::Task<> write_records();
   runtime::Task<> write_first_pending();
   runtime::Task<> confirm_when_idle();
   void note_write_failure(const Error& error);
+  void check_extents() const;
 
   void plan_maintenance();
   std::uint64_t checkpoint_threshold() const;

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
+
 #include "aligned_buffer.hpp"
 
 namespace cairn::storage {
@@ -26,6 +28,8 @@ runtime::Task<Result<std::shared_ptr<JournalFile>>> JournalFile::create(Environm
 
 JournalFile::JournalFile(std::unique_ptr<runtime::File> file, log::JournalHeader header)
     : header_(header) {
+  ASSERT(header.salt != 0, "zeros never have the salt of a record");
+  ASSERT(header.extent_bytes % header.block_bytes == 0, "an extent consists of whole blocks");
   descriptors_.emplace_back().file = std::move(file);
 }
 
@@ -34,6 +38,7 @@ runtime::Task<Result<std::uint64_t>> JournalFile::add_extent() {
   constexpr std::size_t largest_piece = std::size_t{512} << 10;
   AlignedBuffer zeros;
   zeros.extend_with_zeros(std::min<std::size_t>(largest_piece, header_.extent_bytes));
+  ASSERT(header_.extent_bytes % zeros.size() == 0, "an extent consists of whole pieces");
   for (std::uint64_t done = 0; done < header_.extent_bytes; done += zeros.size()) {
     CO_TRY(co_await write(size_ + done, zeros.bytes()));
   }
@@ -41,6 +46,8 @@ runtime::Task<Result<std::uint64_t>> JournalFile::add_extent() {
 }
 
 runtime::Task<Result<>> JournalFile::write(std::uint64_t offset, BytesView blocks) {
+  ASSERT(offset % header_.block_bytes == 0 && blocks.size() % header_.block_bytes == 0,
+         "a torn write touches no block of an earlier one");
   Descriptor& descriptor = next_descriptor();
   const auto turn = co_await descriptor.turn.begin();
   if (!broken_) co_return broken_;
@@ -72,11 +79,13 @@ runtime::Task<> JournalFile::add_descriptor(runtime::Disk& disk, std::string pat
 }
 
 runtime::Task<Result<>> JournalFile::set_first_live(std::uint64_t record) {
+  ASSERT(record >= header_.first_live, "a released record never becomes live again");
   header_.first_live = record;
   co_return co_await write_header();
 }
 
 runtime::Task<Result<>> JournalFile::confirm(std::uint64_t record) {
+  ASSERT(record >= header_.confirmed, "a confirmed record stays confirmed");
   header_.confirmed = record;
   co_return co_await write_header();
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/storage/journal_replay.hpp>
@@ -86,6 +87,7 @@ runtime::Task<Result<>> overwrite_durably(runtime::File& file, std::uint64_t at,
 runtime::Task<Result<>> copy_extent(runtime::File& file, std::uint64_t from, std::uint64_t to,
                                     std::size_t size) {
   constexpr std::size_t front = log::journal_record_header;
+  ASSERT(to >= log::journal_extents_start && to + size <= from, "an extent moves to the front");
   Bytes extent(size);
   CO_TRY(co_await overwrite_durably(file, to, BytesView(extent).first(front)));
   CO_TRY(co_await file.read_at(from, extent));

@@ -5,6 +5,7 @@
 #include <functional>
 #include <iterator>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/required.hpp>
 
 #include "journal.hpp"
@@ -30,7 +31,19 @@ ShardJournal::ShardJournal(Environment& environment, runtime::Shard& shard,
       write_behind_(options_),
       tasks_(shard.context()) {}
 
+void ShardJournal::Numbers::check() const {
+  ASSERT(releasing <= answered && answered <= last,
+         "a submission is made, then answered, then released");
+  ASSERT(releasing <= checkpointed && checkpointed <= last,
+         "a checkpoint releases only submissions whose logs it flushes");
+  ASSERT(gathering == 0 || (gathering == last && last > checkpointed),
+         "only the last submission takes entries, and none that a checkpoint covers");
+  ASSERT(settled_release <= last_release && rejected_release <= last_release,
+         "a release is added before its outcome is known");
+}
+
 void ShardJournal::share(Journal& journal, std::size_t shards) {
+  ASSERT(numbers_.last == 0, "all submissions of a shard go to one journal");
   journal_ = &journal;
   write_behind_.share_among(shards);
 }
@@ -44,6 +57,8 @@ runtime::Task<> ShardJournal::in_background(DeviceBudget::Step step) {
 std::uint64_t ShardJournal::add(PartitionLog& log, std::uint64_t previous,
                                 const log::JournalEntry& entry,
                                 std::span<const BytesView> batches) {
+  ASSERT(!entry.is_release(), "a replay takes an entry without batches for a release");
+  ASSERT(previous <= numbers_.last, "a log has no submission of another journal");
   if (admission_.is_closed || !is_worth_copying(entry.size)) return 0;
   if (admission_.unanswered_bytes > most_unanswered_extents * options_.extent_bytes) return 0;
   if (!admission_.is_open) {
@@ -51,9 +66,11 @@ std::uint64_t ShardJournal::add(PartitionLog& log, std::uint64_t previous,
     return 0;
   }
   Submission& submission = add_entry(entry);
+  const std::size_t end = submission.entries.size() + entry.size;
   for (const BytesView part : batches) {
     submission.entries.insert(submission.entries.end(), part.begin(), part.end());
   }
+  ASSERT(submission.entries.size() == end, "an entry states the size of its batches");
   if (previous != submission.number) submission.logs.push_back(log.shared_from_this());
   if (previous <= numbers_.checkpointed) {
     dirty_.push_back({log.shared_from_this(), log.journal().releases()});
@@ -108,6 +125,7 @@ ShardJournal::Submission& ShardJournal::add_entry(const log::JournalEntry& entry
     next.number = numbers_.gathering = ++numbers_.last;
     tasks_.spawn(submit(next));
   }
+  ASSERT(submissions_.back().number == numbers_.gathering, "a sent submission does not change");
   Bytes& entries = submissions_.back().entries;
   entries.resize(entries.size() + entry.header_size());
   log::encode_journal_entry(entry, MutableBytes(entries).last(entry.header_size()));
@@ -129,6 +147,9 @@ void ShardJournal::finish_answered() {
   for (; !submissions_.empty() && submissions_.front().record; submissions_.pop_front()) {
     Submission& submission = submissions_.front();
     const std::uint64_t record = submission.record.value_or(0);
+    ASSERT(submission.number == numbers_.answered + 1, "submissions are answered in order");
+    ASSERT(record == 0 || record >= numbers_.highest_record,
+           "a replay finds the submissions of a shard in their order");
     if (record == 0) {
       admission_.is_open = false;
       for (const auto& log : submission.logs) log->journal().note_rejected();
@@ -142,11 +163,15 @@ void ShardJournal::finish_answered() {
     submission.logs.clear();
     if (spare_.size() < most_spare_submissions) spare_.push_back(std::move(submission));
   }
+  ASSERT(submissions_.empty() == (admission_.unanswered_bytes == 0),
+         "the unanswered bytes are those of the submissions");
+  numbers_.check();
   answered_.set();
   write_behind_.note_commit();
 }
 
 runtime::Task<bool> ShardJournal::wait_for(std::uint64_t submission) {
+  ASSERT(submission <= numbers_.last, "only an existing submission is ever answered");
   while (!is_answered(submission)) {
     if (!co_await answered_.wait()) co_return false;
   }
@@ -160,6 +185,7 @@ runtime::Task<> ShardJournal::prepare_flush(LogJournal& log) {
 // ---- releases ----
 
 void ShardJournal::add_release(const log::JournalEntry& entry) {
+  ASSERT(entry.is_release(), "a release has no batches");
   Submission& submission = add_entry(entry);
   submission.has_release = true;
   numbers_.last_release = submission.number;
@@ -188,9 +214,11 @@ runtime::Task<> ShardJournal::await_releases(Result<>& outcome) {
 // ---- checkpoints ----
 
 CheckpointFlush::Progress ShardJournal::begin_checkpoint(std::uint64_t last_record) {
+  ASSERT(!checkpoint_, "a shard takes part in one checkpoint at a time");
   numbers_.gathering = 0;
   numbers_.checkpointed = numbers_.last;
   if (numbers_.highest_record <= last_record) numbers_.releasing = numbers_.answered;
+  numbers_.check();
   checkpoint_.emplace(CheckpointFlush::Owner{environment_, shard_.context(), options_, sync_all_},
                       std::exchange(dirty_, {}));
   return checkpoint_->progress();

@@ -96,6 +96,9 @@ class ShardJournal {
     std::uint64_t released = 0;
     std::uint64_t last_release = 0, rejected_release = 0, settled_release = 0;
     std::uint64_t highest_record = 0;  // of the answered ones
+
+    /// Asserts the order of these numbers.
+    void check() const;
   };
   struct Admission {
     bool is_open = false;  // the journal had room at the last contact

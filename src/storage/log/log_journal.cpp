@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/storage/partition_log.hpp>
 
@@ -96,6 +97,7 @@ runtime::Task<Result<>> LogJournal::commit_to(Extent extent) {
   const bool is_answered = co_await journal->wait_for(submission);
   if (!is_answered || rejections != rejections_) co_return co_await log_.flush();
   if (generation != log_.generation() || end.offset <= log_.durable()) co_return Result<>();
+  ASSERT(end.offset <= log_.log_end(), "a commit covers only records that the log has");
   use_.committed = end.offset;
   log_.files().positions().flushed = end;
   co_return Result<>();
