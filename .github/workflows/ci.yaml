@@ -76,7 +76,8 @@ jobs:
       fail-fast: false
       matrix:
         # The stage kubernetes needs cgroup v1, which hosted runners do not have.
-        stage: [lint, units, processes, clients, threads, seeds, mutants, long, kafka, migration, kafka-suite, upgrades, packages]
+        stage: [lint, units, processes, clients, threads, seeds, mutants, sweeps, coverage, soak, long, kafka, migration,
+                kafka-suite, upgrades, packages]
     container:
       image: debian:12
       # Tests create mount namespaces and small file systems, and the sanitizers need ptrace.

@@ -17,8 +17,8 @@ def test_each_test_is_in_one_stage(folder):
     def listed(*selection):
         return re.findall(r"Test +#\d+: (\S+)", run("ctest", "--test-dir", folder, "-N", *selection))
     (folder / "CTestTestfile.cmake").write_text(f'subdirs("{BUILD}")\n')
-    # Stages with `cases` share a file.
-    selections = {stage.selection for stage in STAGES}
+    # Stages with `cases` share a file, and the stage `coverage` measures the tests of others.
+    selections = {stage.selection for stage in STAGES if stage.name != "coverage"}
     counts = collections.Counter(name for one in selections for name in listed(*one.split()))
     assert counts == collections.Counter(listed())
 
