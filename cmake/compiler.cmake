@@ -65,6 +65,7 @@ set(CMAKE_CXX_FLAGS_TEST "-O1")
 set(CMAKE_CXX_FLAGS_COVERAGE "-O1 ${CAIRN_MEDIUM_THRESHOLD} -fprofile-instr-generate=${PROJECT_BINARY_DIR}/profiles/%c%m.profraw \
 -fcoverage-mapping -fprofile-update=atomic -mllvm -runtime-counter-relocation")
 set(CMAKE_EXE_LINKER_FLAGS_COVERAGE "${CAIRN_UNUSED_FLAGS_AT_LINK}")
+set(CMAKE_MODULE_LINKER_FLAGS_COVERAGE "${CAIRN_UNUSED_FLAGS_AT_LINK}")
 if(CMAKE_BUILD_TYPE STREQUAL "Coverage" AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   message(FATAL_ERROR "The preset coverage needs Clang: set CXX to it")
 endif()
