@@ -47,6 +47,17 @@ class Tombstones : public ::testing::Test {
     }
     return false;
   }
+  std::shared_ptr<PartitionLog> open_copy() {
+    OpenLog request = stage.request();
+    request.directory += "-copy";
+    return stage.run(PartitionLog::open(stage.environment(), stage.health(), request)).value();
+  }
+  /// Each call is a new move, as after a restart.
+  Result<bool> move_to(const std::shared_ptr<PartitionLog>& copy) {
+    IoThrottle throttle(stage.process().clock(), 1e9);
+    LogMove move(stage.log(), copy);
+    return stage.run(move.catch_up(throttle));
+  }
   Offset bound() { return stage.log()->files().removal_bound(); }
 
   Stage stage;
@@ -101,37 +112,25 @@ TEST_F(Tombstones, delete_their_key_although_the_clean_point_skips_them_K12) {
 }
 
 TEST_F(Tombstones, are_not_missed_by_a_move_that_resumes_K9) {
-  OpenLog request = stage.request();
-  request.directory += "-copy";
-  const auto copy =
-      stage.run(PartitionLog::open(stage.environment(), stage.health(), request)).value();
-  IoThrottle throttle(stage.process().clock(), 1e9);
-  LogMove interrupted(stage.log(), copy);
-  ASSERT_TRUE(stage.run(interrupted.catch_up(throttle)));
+  const auto copy = open_copy();
+  ASSERT_TRUE(move_to(copy));
   ASSERT_TRUE(has(*copy, "old"));
   delete_key();
   for (int i = 0; i < 2; ++i) ASSERT_TRUE(fill_and_clean());
-  LogMove resumed(stage.log(), copy);
-  ASSERT_TRUE(stage.run(resumed.catch_up(throttle)));
+  ASSERT_TRUE(move_to(copy));
   EXPECT_EQ(copy->log_end(), stage.log()->log_end());
   EXPECT_FALSE(has(*copy, "old"));
 }
 
 TEST_F(Tombstones, restart_a_move_whose_log_starts_inside_a_batch_K9) {
   ASSERT_TRUE(stage.append(keyed_batch({{"before", "trimmed"}, {"after", "kept"}}), Epoch(1)));
-  OpenLog request = stage.request();
-  request.directory += "-copy";
-  const auto copy =
-      stage.run(PartitionLog::open(stage.environment(), stage.health(), request)).value();
-  IoThrottle throttle(stage.process().clock(), 1e9);
-  LogMove interrupted(stage.log(), copy);
-  ASSERT_TRUE(stage.run(interrupted.catch_up(throttle)));
+  const auto copy = open_copy();
+  ASSERT_TRUE(move_to(copy));
   ASSERT_TRUE(stage.append(keyed_batch({{"key", "new"}}), Epoch(1)));
   delete_key();
   for (int i = 0; i < 2; ++i) ASSERT_TRUE(fill_and_clean());
   ASSERT_TRUE(stage.run(stage.log()->advance_log_start(Offset(2))));
-  LogMove resumed(stage.log(), copy);
-  ASSERT_TRUE(stage.run(resumed.catch_up(throttle)));
+  ASSERT_TRUE(move_to(copy));
   EXPECT_EQ(copy->log_end(), stage.log()->log_end());
   EXPECT_TRUE(has(*copy, "kept"));
   EXPECT_FALSE(has(*copy, "old"));
