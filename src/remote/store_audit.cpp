@@ -62,6 +62,9 @@ runtime::Task<Result<Verification>> StoreAudit::verify(tiering::CopyQuery query)
   }
   // The deletion of a segment may have begun meanwhile.
   CO_TRY(catalog, co_await feeds_.current(replica.partition));
+  if (!defects.empty()) {  // a new leader of the metadata may not show that deletion yet
+    CO_TRY(catalog, co_await feeds_.complete(replica.partition));
+  }
   Verification result{.verified_end = proof.verified_end(*catalog)};
   if (result.verified_end >= query.to) co_return result;
   const std::vector<tiering::SegmentPart> copies =

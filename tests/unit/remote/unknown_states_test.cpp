@@ -26,7 +26,7 @@ class LaggingTopic final : public MetadataTopic {
     co_return base;
   }
   Task<Result<MetadataSlice>> read(TopicId, PartitionIndex, Offset from) override {
-    const Offset end(is_lagging ? 0 : std::ssize(batches_));
+    const Offset end(is_lagging ? lagging_end : std::ssize(batches_));
     Bytes batch;
     if (from < end) batch = batches_.at(static_cast<std::size_t>(from.value()));
     co_return MetadataSlice{protocol::Records::owning(std::move(batch)), end};
@@ -38,6 +38,7 @@ class LaggingTopic final : public MetadataTopic {
   }
 
   bool is_lagging = false;
+  std::ptrdiff_t lagging_end = 0;
 
  private:
   std::vector<Bytes> batches_;
@@ -133,6 +134,20 @@ TEST_F(UnknownStates, a_lagging_high_watermark_does_not_prove_that_nothing_was_u
   topic.is_lagging = true;
   EXPECT_EQ(code_of(listed_topic()), ErrorCode::replica_not_available);
   EXPECT_EQ(code_of(run(tier.remainder(key))), ErrorCode::replica_not_available);
+}
+
+TEST_F(UnknownStates, a_lagging_high_watermark_does_not_prove_that_an_object_is_lost) {
+  tiering::CopyQuery query{{.partition = key, .log_end = Offset(2)}, Offset(0), Offset(2)};
+  query.replica.epochs.assign(Epoch(0), Offset(0));
+  add_event(SegmentState::copy_started);
+  add_event(SegmentState::copy_finished);
+  ASSERT_TRUE(run(tier.verify(query)).value().defect);
+  topic.is_lagging = true;
+  topic.lagging_end = 2;
+  add_event(SegmentState::delete_started);
+  EXPECT_EQ(code_of(run(tier.verify(query))), ErrorCode::replica_not_available);
+  topic.is_lagging = false;
+  EXPECT_FALSE(run(tier.verify(query)).value().defect);
 }
 
 TEST_F(UnknownStates, a_probe_that_is_under_way_does_not_prove_that_the_store_works_U31) {
