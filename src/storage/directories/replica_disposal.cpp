@@ -126,10 +126,6 @@ runtime::Task<bool> ReplicaDisposal::dispose_of(Unknown unknown, DeletedTopics& 
   if (!unknown.id) {
     if (is_stray) environment_.strays[unknown.path] = unknown.name.partition;
     if (is_stray) co_return true;
-    const bool is_corrupt = !runtime::is_not_found(unknown.id.error());
-    if (is_corrupt && is_replaceable(deleted.committed(), unknown.name.partition)) {
-      co_return co_await keep_as_stray(std::move(unknown), deleted.committed());
-    }
     co_return co_await dispose_of_unidentified(std::move(unknown), deleted.committed());
   }
   const bool is_deleted = co_await deleted.contains(*unknown.id);

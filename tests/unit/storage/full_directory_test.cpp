@@ -186,6 +186,16 @@ TEST_F(FullDirectory, a_corrupt_topic_id_blocks_no_partition_that_needs_no_such_
   EXPECT_EQ(node.append(node.create()), 0);
 }
 
+TEST_F(FullDirectory, a_power_loss_before_the_first_flush_leaves_no_stray) {
+  write_and_forget_topic();
+  machine().damage("/a/topic-0/partition.metadata", Bytes());
+  machine().damage("/a/topic-0/00000000000000000000.log", Bytes());
+  commit_metadata(5);
+  ASSERT_TRUE(node.start());
+  EXPECT_FALSE(node.has_entry("/a", "-stray"));
+  EXPECT_EQ(node.append(node.create()), 0);
+}
+
 TEST_F(FullDirectory, a_stray_is_deleted_only_once_its_removal_is_committed) {
   write_and_forget_topic();
   write_removal(key.topic);
