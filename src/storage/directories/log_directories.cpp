@@ -28,6 +28,15 @@ std::vector<DirectoryId> ids_of(const std::vector<std::unique_ptr<LogDirectory>>
   return ids;
 }
 
+/// The high watermarks follow the recovery points, because both tell recovery where a log ends. A
+/// full disk postpones them.
+runtime::Task<Result<>> write_both(runtime::Task<Result<>> recovery_points,
+                                   runtime::Task<Result<>> high_watermarks) {
+  CO_TRY(co_await std::move(recovery_points));
+  const Result<> written = co_await std::move(high_watermarks);
+  co_return written || runtime::is_no_space(written.error()) ? Result<>() : written;
+}
+
 runtime::Task<Result<bool>> try_sync_all(runtime::Shard& here, runtime::Shard& first,
                                          DirectoryRoot& root) {
   return runtime::call_on(here, first, [&root] { return root.try_sync_all(); });
@@ -59,7 +68,8 @@ LogDirectories::LogDirectories(Environment& environment, runtime::Shard& shard,
   for (const auto& directory : directories_) {
     directory->recovery_threads.emplace(shard, options_.config.recovery_threads_per_dir);
     directory->health.save_recovery_points = [this, at = directory.get()] {
-      return write_checkpoint_of(*at, Checkpoint::recovery_point);
+      return write_both(write_checkpoint_of(*at, Checkpoint::recovery_point),
+                        write_checkpoint_of(*at, Checkpoint::high_watermark));
     };
     directory->health.save_log_starts = [this, at = directory.get()] {
       return write_checkpoint_of(*at, Checkpoint::log_start);

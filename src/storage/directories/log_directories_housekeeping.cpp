@@ -27,6 +27,12 @@ runtime::Task<> for_each_log(LogRow logs, std::function<void(PartitionLog&)> loo
   }
 }
 
+/// During a truncation, a crash can leave the log as short as its recovery point.
+Offset high_watermark_to_save(const PartitionLog& log) {
+  if (!log.damage().is_paused()) return log.high_watermark();
+  return std::min(log.high_watermark(), log.recovery_point());
+}
+
 runtime::Task<> delete_expired_segments(LogRow logs,
                                         std::function<void(const PartitionLog&)> tell_retained) {
   std::size_t looked_at = 0;
@@ -220,7 +226,7 @@ runtime::Task<log::OffsetLines> LogDirectories::lines_of_share(std::size_t index
         if (!log.start_is_named()) lines.add(log.partition(), log.earliest());
         break;
       case Checkpoint::high_watermark:
-        lines.add(log.partition(), log.high_watermark());
+        lines.add(log.partition(), high_watermark_to_save(log));
         break;
       case Checkpoint::clean_point:
         if (log.clean_point()) lines.add(log.partition(), *log.clean_point());

@@ -5,6 +5,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/log/names.hpp>
 #include <cairn/storage/partition_log.hpp>
 
 #include "directories/ballast.hpp"
@@ -86,9 +87,8 @@ runtime::Task<Result<>> PartitionLog::Truncation::fully(Offset offset) {
   ++log_.generation_;
   const Offset start = log_.earliest();
   const std::optional<Offset> clean_point = log_.files_.clean_point();
-  const Offset base = log_.files_.first_base();
-  RecoveryPoint::Cut while_cut(log_.recovery_point_, std::min(base, offset));
-  CO_TRY(co_await lower_recovery_point(base, while_cut));
+  RecoveryPoint::Cut while_cut(log_.recovery_point_, Offset(0));
+  CO_TRY(co_await reset_checkpoints(while_cut));
   if (!log_.on_disk_) {
     const Result<> made = co_await log_.make_files();
     // Nothing has changed yet: a full disk may have room later.
@@ -112,6 +112,20 @@ runtime::Task<Result<>> PartitionLog::Truncation::lower_recovery_point(
   CO_TRY(co_await log_.health_->save_recovery_points());
   while_cut.note_checkpointed();
   co_return Result<>();
+}
+
+/// A crash can leave a restarting log without any segment. Its recovery point and high watermark
+/// are therefore checkpointed as 0, so that recovery reports no loss. A full disk prevents the
+/// restart only if recovery would trust records that are appended next.
+runtime::Task<Result<>> PartitionLog::Truncation::reset_checkpoints(RecoveryPoint::Cut& while_cut) {
+  const Offset checkpointed = log_.recovery_point_.checkpointed();
+  const bool is_required = checkpointed > log_.files_.first_base();
+  const bool is_listed = log_.partition_.topic != log::metadata_topic_name &&
+                         std::max(checkpointed, log_.high_watermark_) > Offset(0);
+  if ((!is_required && !is_listed) || !log_.health_->save_recovery_points) co_return Result<>();
+  const Result<> saved = co_await log_.health_->save_recovery_points();
+  if (saved) while_cut.note_checkpointed();
+  co_return saved || is_required || !runtime::is_no_space(saved.error()) ? saved : Result<>();
 }
 
 /// Saves the checkpoints after a truncation below the log start or the clean point. A stale log

@@ -17,7 +17,10 @@ class PartitionLog::Truncation {
   }
   Truncation(const Truncation&) = delete;
   Truncation& operator=(const Truncation&) = delete;
-  ~Truncation() { log_.damage().resume(); }
+  ~Truncation() {
+    log_.damage().resume();
+    ++log_.environment_.high_watermark_moves;  // a checkpoint meanwhile has a lower one
+  }
 
   /// See truncate_to() and truncate_fully_and_start_at().
   runtime::Task<Result<>> to(Offset offset);
@@ -27,6 +30,7 @@ class PartitionLog::Truncation {
 
  private:
   runtime::Task<Result<>> lower_recovery_point(Offset cut, RecoveryPoint::Cut& while_cut);
+  runtime::Task<Result<>> reset_checkpoints(RecoveryPoint::Cut& while_cut);
   runtime::Task<Result<>> save_lowered(Offset start, std::optional<Offset> clean_point);
   runtime::Task<Result<>> truncate_segments(Offset offset);
   runtime::Task<Result<>> replace_files(LogFiles::Segments gone);
