@@ -192,7 +192,7 @@ void ShareStateMachine::update(Decision& out, const ShareKey& key, const Stored&
 
 ShareStateMachine::Decision ShareStateMachine::loaded(machine::Now now) {
   next_sweep_ = now.instant + config_.cold_snapshot_interval;
-  next_prune_ = now.instant + config_.prune_interval;
+  next_prune_ = now.instant;  // the coordinator may move more often than the interval passes
   return {};
 }
 

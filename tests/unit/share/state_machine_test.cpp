@@ -77,6 +77,18 @@ TEST_F(ShareStateTest, has_the_same_state_after_the_log_was_pruned) {
   EXPECT_EQ(machine.size(), 2u);
 }
 
+TEST_F(ShareStateTest, is_pruned_although_no_coordinator_lasts_for_the_interval) {
+  machine.loaded(now);
+  ASSERT_TRUE(call(initialize));
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(call(write, {.start = Offset(i + 1)}));
+  machine = fresh();
+  write_log({.records = std::exchange(log, {}), .producer = {}, .marker = {}});
+  machine.loaded(now);
+  while (machine.next_deadline() <= now.instant) write_log(machine.expire(now));
+  EXPECT_EQ(machine.committed(Offset(10), now), std::nullopt) << "the log is not committed yet";
+  EXPECT_EQ(machine.committed(Offset(11), now), Offset(8));
+}
+
 TEST_F(ShareStateTest, deletes_the_state_of_a_deleted_topic) {
   machine.loaded(now);
   ASSERT_TRUE(call(initialize));
