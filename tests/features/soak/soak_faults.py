@@ -5,7 +5,6 @@ import json
 import random
 import shutil
 import signal
-import subprocess
 import time
 
 from soak_cluster import SIZE
@@ -144,23 +143,23 @@ class Faults:
         """A fault interrupts the first attempt."""
         node = self.cluster.members[SIZE]
         report(f"decommission of {node.id}")
-        command = ("cluster", "decommission", node.id)
-        with self.cluster.cli.in_background(*command):
+        with self.cluster.cli.in_background("cluster", "decommission", node.id):
             time.sleep(self.dice.uniform(0.5, 4))
             self.inject(self.dice.choice(NODE_FAULTS))
-        self.cluster.await_health()
-        try:
-            done = self.cluster.cli.attempt(*command, seconds=2 * WAIT_SECONDS)
-        except subprocess.TimeoutExpired:
-            raise AssertionError(f"broker {node.id} is not drained: {self.balance()}") from None
-        if strays := done.returncode != 0 and list(node.disk.root.glob("*-stray")):
+        error = self.resume_decommission(node)
+        if error and "keeps a stray" in error:
             # After a crash, a stray can have uncommitted records. docs/BALANCING.md tells the operator to delete it.
-            report(f"deleting {[stray.name for stray in strays]} after: {done.stderr}")
+            report(f"deleting the strays of {node.id}")
             node.stop()
-            for stray in strays:
+            for stray in node.disk.root.glob("*-stray"):
                 shutil.rmtree(stray)
-            self.cluster.await_health()
-            done = self.cluster.cli.attempt(*command)
-        assert done.returncode == 0 or "not registered" in done.stderr, done.stdout + done.stderr
+            error = self.resume_decommission(node)
+        assert not error, error
         self.cluster.members.remove(node)
         node.stop()
+
+    def resume_decommission(self, node):
+        """Returns the error, if any. The first attempt may have finished."""
+        self.cluster.await_health()
+        done = self.cluster.cli.attempt("cluster", "decommission", node.id, seconds=2 * WAIT_SECONDS)
+        return None if done.returncode == 0 or "is not registered" in done.stderr else f"exit code {done.returncode}: {done.stderr}"
