@@ -21,6 +21,11 @@ namespace {
 std::unexpected<Error> fault() {
   return fail(ErrorCode::kafka_storage_error, "the simulated disk failed");
 }
+Result<> result_of(CallFault chosen) {
+  if (chosen == CallFault::none) return {};
+  if (chosen == CallFault::io_error) return fault();
+  return fail(ErrorCode::kafka_storage_error, Cause::no_space);
+}
 std::unexpected<Error> not_found() {
   return fail(ErrorCode::kafka_storage_error, Cause::not_found);
 }
@@ -105,7 +110,7 @@ class SimFile : public runtime::File {
     if (machine_.hangs(path_)) co_await machine_.outlast_hang();
     // Mostly a hit in the page cache.
     if (random_.chance(0.1)) co_await pass_time(clock_, random_, machine_.slowest_);
-    if (machine_.fails("read", path_)) co_return fault();
+    CO_TRY(result_of(machine_.fault_of("read", path_)));
     const Bytes& bytes = inode_->cached;
     if (offset >= bytes.size()) co_return std::size_t{0};
     const std::size_t count = std::min<std::uint64_t>(into.size(), bytes.size() - offset);
@@ -119,9 +124,10 @@ class SimFile : public runtime::File {
     if (syncing_ > 0) co_await pass_time(clock_, random_, machine_.slowest_);
     std::uint64_t size = 0;
     for (const BytesView part : parts) size += part.size();
-    if (machine_.fails("write", path_)) {
-      write_parts(offset, parts, random_.below(size + 1));
-      co_return fault();
+    if (const CallFault chosen = machine_.fault_of("write", path_); chosen != CallFault::none) {
+      if (chosen == CallFault::io_error) write_parts(offset, parts, random_.below(size + 1));
+      if (chosen == CallFault::short_write) write_parts(offset, parts, size / 2);
+      co_return result_of(chosen);
     }
     if (!has_room(offset + size)) {
       const std::uint64_t most = size - std::min(size, excess(offset + size));
@@ -150,15 +156,16 @@ class SimFile : public runtime::File {
   Task<Result<>> write_back(std::uint64_t /*offset*/, std::uint64_t /*size*/) override {
     if (machine_.delays_flush(path_)) co_await machine_.delay_flush(clock_);
     co_await pass_time(clock_, random_, machine_.slowest_ / 2);
-    if (!machine_.fails("write_back", path_)) co_return Result<>{};
+    const Result<> result = result_of(machine_.fault_of("write_back", path_));
+    if (result) co_return result;
     inode_->fail_sync(random_);
     machine_.has_dropped_ = true;
-    co_return fault();
+    co_return result;
   }
 
   Task<Result<>> truncate(std::uint64_t size) override {
     if (machine_.hangs(path_)) co_await machine_.outlast_hang();
-    if (machine_.fails("truncate", path_)) co_return fault();
+    CO_TRY(result_of(machine_.fault_of("truncate", path_)));
     inode_->truncate(size);
     inode_->modified = clock_.wall();
     co_return Result<>{};
@@ -166,12 +173,13 @@ class SimFile : public runtime::File {
 
   Task<Result<std::uint64_t>> size() override {
     if (machine_.hangs(path_)) co_await machine_.outlast_hang();
+    CO_TRY(result_of(machine_.intercept("size", path_)));
     co_return static_cast<std::uint64_t>(inode_->cached.size());
   }
 
   Task<Result<>> allocate(std::uint64_t from, std::uint64_t length) override {
     if (machine_.hangs(path_)) co_await machine_.outlast_hang();
-    if (machine_.fails("allocate", path_)) co_return fault();
+    CO_TRY(result_of(machine_.fault_of("allocate", path_)));
     if (!machine_.faults_.reserves) co_return Result<>{};
     if (!has_room(from + length)) {
       co_return fail(ErrorCode::kafka_storage_error, Cause::no_space);
@@ -197,8 +205,8 @@ class SimFile : public runtime::File {
     if (machine_.delays_flush(path_)) co_await machine_.delay_flush(clock_);
     ++syncing_;
     co_await pass_time(clock_, random_, machine_.slowest_ / 2);
-    const bool failed = machine_.fails("sync", path_);
-    if (failed) {
+    const Result<> result = result_of(machine_.fault_of("sync", path_));
+    if (!result) {
       inode_->fail_sync(random_);
       machine_.has_dropped_ = true;
     } else {
@@ -206,8 +214,7 @@ class SimFile : public runtime::File {
     }
     co_await pass_time(clock_, random_, machine_.slowest_ / 2);
     --syncing_;
-    if (failed) co_return fault();
-    co_return Result<>{};
+    co_return result;
   }
 
   /// Bytes that the disk lacks for this file to reach to `end`.
@@ -249,7 +256,7 @@ class SimLock : public runtime::DirectoryLock {
   Task<Result<>> sync_all() override {
     if (machine_.delays_flush(path_)) co_await machine_.delay_flush(clock_);
     co_await pass_time(clock_, random_, machine_.slowest_);
-    if (machine_.fails("sync", path_)) co_return fault();
+    CO_TRY(result_of(machine_.fault_of("sync", path_)));
     machine_.sync_below(runtime::parent_directory(path_));
     co_return Result<>{};
   }
@@ -269,6 +276,9 @@ class SimDisk : public runtime::Disk {
 
   Task<Result<std::unique_ptr<runtime::File>>> open(std::string path, OpenMode mode) override {
     if (machine_.hangs(path)) co_await machine_.outlast_hang();
+    const bool may_create = mode != OpenMode::read && mode != OpenMode::write;
+    const bool creates = may_create && !machine_.names_.contains(path);
+    CO_TRY(result_of(machine_.intercept(creates ? "create" : "open", path)));
     if (machine_.fails("open", path)) co_return fault();
     if (!machine_.faults_.opens) {
       co_return fail(ErrorCode::kafka_storage_error, Cause::no_descriptor);
@@ -280,7 +290,7 @@ class SimDisk : public runtime::Disk {
       co_return fail(ErrorCode::kafka_storage_error, Cause::exists);
     }
     if (exists) co_return file(std::move(path), found->second.inode);
-    if (mode == OpenMode::read || mode == OpenMode::write) co_return not_found();
+    if (!may_create) co_return not_found();
     if (!is_directory(runtime::parent_directory(path))) co_return not_found();
     if (refuses_new_file(path)) co_return fail(ErrorCode::kafka_storage_error, Cause::no_space);
     auto inode = std::make_shared<Inode>();
@@ -292,7 +302,7 @@ class SimDisk : public runtime::Disk {
   Task<Result<std::vector<DirectoryEntry>>> list(std::string directory) override {
     if (machine_.hangs(directory)) co_await machine_.outlast_hang();
     directory = without_slash(std::move(directory));
-    if (machine_.fails("list", directory)) co_return fault();
+    CO_TRY(result_of(machine_.fault_of("list", directory)));
     if (!is_directory(directory)) co_return not_found();
     std::vector<DirectoryEntry> entries;
     const std::string below = directory + "/";
@@ -308,7 +318,7 @@ class SimDisk : public runtime::Disk {
 
   Task<Result<>> rename(std::string from, std::string to) override {
     if (machine_.hangs(from)) co_await machine_.outlast_hang();
-    if (machine_.fails("rename", from)) co_return fault();
+    CO_TRY(result_of(machine_.fault_of("rename", from)));
     const auto found = machine_.names_.find(from);
     if (found == machine_.names_.end()) co_return not_found();
     machine_.change({.path = to, .now = found->second, .moved_from = from});
@@ -317,7 +327,7 @@ class SimDisk : public runtime::Disk {
 
   Task<Result<>> remove(std::string path) override {
     if (machine_.hangs(path)) co_await machine_.outlast_hang();
-    if (machine_.fails("remove", path)) co_return fault();
+    CO_TRY(result_of(machine_.fault_of("remove", path)));
     if (!machine_.names_.contains(path)) co_return not_found();
     machine_.change({.path = path, .now = std::nullopt, .moved_from = {}});
     co_return Result<>{};
@@ -326,7 +336,7 @@ class SimDisk : public runtime::Disk {
   Task<Result<>> remove_all(std::string path) override {
     if (machine_.hangs(path)) co_await machine_.outlast_hang();
     path = without_slash(std::move(path));
-    if (machine_.fails("remove", path)) co_return fault();
+    CO_TRY(result_of(machine_.fault_of("remove", path)));
     std::vector<std::string> doomed;
     for (const auto& [name, node] : machine_.names_) {
       if (name == path || name.starts_with(path + "/")) doomed.push_back(name);
@@ -341,7 +351,7 @@ class SimDisk : public runtime::Disk {
   Task<Result<>> create_directory(std::string path) override {
     if (machine_.hangs(path)) co_await machine_.outlast_hang();
     path = without_slash(std::move(path));
-    if (machine_.fails("mkdir", path)) co_return fault();
+    CO_TRY(result_of(machine_.fault_of("mkdir", path)));
     std::vector<std::string> missing;
     for (std::string at = path; !is_directory(at); at = runtime::parent_directory(at)) {
       if (machine_.names_.contains(at)) {
@@ -360,7 +370,7 @@ class SimDisk : public runtime::Disk {
     path = without_slash(std::move(path));
     if (machine_.delays_flush(path)) co_await machine_.delay_flush(clock_);
     co_await pass_time(clock_, random_, machine_.slowest_);
-    if (machine_.fails("sync", path)) co_return fault();
+    CO_TRY(result_of(machine_.fault_of("sync", path)));
     machine_.sync_names(path);
     co_return Result<>{};
   }
@@ -368,6 +378,7 @@ class SimDisk : public runtime::Disk {
   Task<Result<FileStatus>> stat(std::string path) override {
     if (machine_.hangs(path)) co_await machine_.outlast_hang();
     path = without_slash(std::move(path));
+    CO_TRY(result_of(machine_.intercept("stat", path)));
     const auto found = machine_.names_.find(path);
     if (found == machine_.names_.end()) {
       const bool root = is_directory(path);
@@ -382,6 +393,7 @@ class SimDisk : public runtime::Disk {
 
   Task<Result<>> set_modified(std::string path, WallTime time) override {
     if (machine_.hangs(path)) co_await machine_.outlast_hang();
+    CO_TRY(result_of(machine_.intercept("set_modified", path)));
     const auto found = machine_.names_.find(path);
     if (found == machine_.names_.end()) co_return not_found();
     if (found->second.inode) found->second.inode->modified = time;
@@ -409,6 +421,7 @@ class SimDisk : public runtime::Disk {
 
   Task<Result<Space>> free_space(std::string path) override {
     if (machine_.hangs(path)) co_await machine_.outlast_hang();
+    CO_TRY(result_of(machine_.intercept("free_space", path)));
     const std::uint64_t total = machine_.faults_.space.value_or(std::uint64_t{1} << 40);
     const std::uint64_t used = machine_.is_full(path) ? total : machine_.used();
     co_return Space{.free = total > used ? total - used : 0,

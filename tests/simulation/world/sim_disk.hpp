@@ -66,6 +66,9 @@ struct Inode {
   void keep_some(Random& random, double kept);
 };
 
+/// The outcome of one call. A short write stores the first half, and then finds the disk full.
+enum class CallFault : std::uint8_t { none, io_error, no_space, short_write };
+
 struct DiskFaults {
   std::optional<std::uint64_t> space;  // bytes in all; none: unlimited
   /// Space can be reserved; where it cannot, a full disk is found by a write that ends half-way.
@@ -73,6 +76,8 @@ struct DiskFaults {
   bool opens = true;  // false: the process has as many files open as it may
   /// Asked for each operation ("read", "write", "sync", …) and path: true makes it fail.
   std::function<bool(std::string_view operation, const std::string& path)> fails;
+  /// Decides before `fails` does, and sees every call that can fail, such as "stat" and "create".
+  std::function<CallFault(std::string_view operation, const std::string& path)> intercepts;
   /// No file grows, and space that is freed does not become available.
   bool stays_full = false;
   /// A full disk refuses even an empty file, as XFS does.
@@ -129,6 +134,7 @@ class SimMachine {
   void corrupt_sectors(const std::string& path, std::uint64_t from, std::uint64_t to,
                        SectorFault fault);
   bool has_unreadable_sector(const std::string& path) const;
+  bool is_readable(const std::string& path, std::uint64_t offset, std::size_t size) const;
   /// A crash-consistent copy, as a volume snapshot is. The disk itself does not change.
   DiskSnapshot snapshot();
   /// Rolls back the paths that `chosen` accepts. REQUIRES: nothing runs here.
@@ -155,6 +161,11 @@ class SimMachine {
   bool fails(std::string_view operation, const std::string& path) const {
     return faults_.fails && faults_.fails(operation, path);
   }
+  CallFault intercept(std::string_view operation, const std::string& path) const {
+    return faults_.intercepts ? faults_.intercepts(operation, path) : CallFault::none;
+  }
+  /// The outcome that `intercepts` or `fails` chooses.
+  CallFault fault_of(std::string_view operation, const std::string& path) const;
   bool is_on_faulty_device(const std::string& path) const {
     return path.starts_with(faults_.device);
   }

@@ -119,6 +119,11 @@ void Inode::keep_some(Random& random, double kept) {
   changes.clear();
 }
 
+CallFault SimMachine::fault_of(std::string_view operation, const std::string& path) const {
+  if (const CallFault fault = intercept(operation, path); fault != CallFault::none) return fault;
+  return fails(operation, path) ? CallFault::io_error : CallFault::none;
+}
+
 std::uint64_t SimMachine::used() const {
   std::uint64_t bytes = 0;
   for (const auto& [path, node] : names_) {
@@ -264,6 +269,11 @@ void SimMachine::corrupt_sectors(const std::string& path, std::uint64_t from, st
 
 bool SimMachine::has_unreadable_sector(const std::string& path) const {
   return !names_.at(path).inode->unreadable.empty();
+}
+
+bool SimMachine::is_readable(const std::string& path, std::uint64_t offset,
+                             std::size_t size) const {
+  return names_.at(path).inode->is_readable(offset, size);
 }
 
 DiskSnapshot SimMachine::snapshot() {
