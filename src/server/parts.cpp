@@ -99,12 +99,13 @@ Task<StartResult> Node::Parts::take_steps() {
     co_await on_each_shard([](DataSide& side) { side.directories.read_ahead(); });
   }
   if (auto done = co_await bind_listeners(); !done) co_return done;
-  const DirectoryId metadata_id =
-      (co_await metadata_identity()).directory_id.value_or(DirectoryId{});
+  const auto formatted = co_await metadata_identity();
+  if (!formatted) co_return std::unexpected(formatted.error());
+  const DirectoryId metadata_id = formatted->directory_id.value_or(DirectoryId{});
   disks = co_await watched.start_monitor(seams, shards, bound.for_clients, metadata_id);
   if (auto done = co_await start_http(*std::move(console_settings)); !done) co_return done;
   tasks.spawn(watch_directories());
-  if (auto done = co_await make_controller(); !done) co_return done;
+  if (auto done = co_await make_controller(metadata_id); !done) co_return done;
   connect_monitor(*disks, *controller);
   tasks.spawn(watch_metadata_log());
   if (auto done = co_await find_cluster(); !done) co_return done;
@@ -129,7 +130,9 @@ Task<StartResult> Node::Parts::lock_and_format() {
                       wanted, config.log.dirs.front(), found->cluster_id));
     }
     cluster_id = found->cluster_id;
-    lacks_metadata = co_await has_lost_metadata();
+    const auto formatted = co_await metadata_identity();
+    if (!formatted) co_return std::unexpected(formatted.error());
+    lacks_metadata = co_await has_lost_metadata(*formatted);
   } else if (config.is_whole_quorum()) {
     cluster_id = wanted.empty() ? Uuid::random(data.seams.shard.random()).text() : wanted;
   }

@@ -73,10 +73,10 @@ struct Node::Parts {
   Parts(const Seams& with, config::ServerConfig configured, const DescriptorShares& shares);
   runtime::Task<StartResult> take_steps();
   runtime::Task<StartResult> lock_and_format();
-  runtime::Task<storage::MetaProperties> metadata_identity();
-  runtime::Task<bool> has_lost_metadata();
+  runtime::Task<storage::StartResult<storage::MetaProperties>> metadata_identity();
+  runtime::Task<bool> has_lost_metadata(const storage::MetaProperties& formatted);
   runtime::Task<StartResult> bind_listeners();
-  runtime::Task<StartResult> make_controller();
+  runtime::Task<StartResult> make_controller(DirectoryId metadata_id);
   runtime::Task<StartResult> find_cluster();
   runtime::Task<StartResult> start_controller();
   runtime::Task<StartResult> join_cluster();

@@ -25,18 +25,19 @@ bool is_wildcard(const std::string& host) {
 }  // namespace
 
 /// The meta.properties of the directory that holds the metadata; empty if there is none.
-Task<storage::MetaProperties> Node::Parts::metadata_identity() {
+Task<storage::StartResult<storage::MetaProperties>> Node::Parts::metadata_identity() {
   const std::string file = config.metadata_log.dir + "/meta.properties";
   const auto text = co_await runtime::read_file(data.seams.disk, file);
-  if (!text) co_return storage::MetaProperties{};
-  co_return storage::decode_meta_properties(*text).value_or(storage::MetaProperties{});
+  if (!text && runtime::is_not_found(text.error())) co_return storage::MetaProperties{};
+  auto meta = text ? storage::decode_meta_properties(*text) : std::unexpected(text.error());
+  if (meta) co_return *std::move(meta);
+  co_return std::unexpected(fmt::format("{} cannot be read: {}", file, meta.error().why));
 }
 
 /// Another directory names the cluster, that of the metadata does not, and nor was its format
 /// interrupted: what a controller starts with there, the 0-0 checkpoint, comes before any name.
-Task<bool> Node::Parts::has_lost_metadata() {
+Task<bool> Node::Parts::has_lost_metadata(const storage::MetaProperties& formatted) {
   if (!config.controller_role || config.is_whole_quorum()) co_return false;
-  const storage::MetaProperties formatted = co_await metadata_identity();
   if (!formatted.cluster_id.empty()) co_return false;
   const std::string checkpoint =
       fmt::format("{}/{}/{}", config.metadata_log.dir, log::metadata_log_directory,
@@ -105,11 +106,10 @@ std::vector<metadata::Endpoint> Node::Parts::controller_endpoints() const {
 }
 
 /// From here on others can ask this node, though it has no answers yet.
-Task<StartResult> Node::Parts::make_controller() {
-  const storage::MetaProperties formatted = co_await metadata_identity();
+Task<StartResult> Node::Parts::make_controller(DirectoryId metadata_id) {
   controller::Identity identity{
       .cluster_id = cluster_id,
-      .directory = formatted.directory_id.value_or(DirectoryId{}),
+      .directory = metadata_id,
       .metadata_directory = config.metadata_log.dir,
       .incarnation = Uuid::random(data.seams.shard.random()),
       .controller_endpoints = controller_endpoints(),
@@ -216,8 +216,12 @@ Task<StartResult> Node::Parts::start_controller() {
 std::string Node::Parts::why_no_controller(const Error& error) const {
   if (const std::string& refusal = controller->refusal(); !refusal.empty()) return refusal;
   if (error.code == ErrorCode::kafka_storage_error || error.code == ErrorCode::corrupt_message) {
-    return fmt::format("the metadata log in {} cannot be used: {} ({})", config.metadata_log.dir,
-                       error.message(), to_string(error.code));
+    const bool has_no_copy = config.is_whole_quorum() && !runtime::is_no_space(error);
+    const char* remedy = has_no_copy ? ". If a file has unreadable sectors, run `cairn log rescue` "
+                                       "on all directories of this node"
+                                     : "";
+    return fmt::format("the metadata log in {} cannot be used: {} ({}){}", config.metadata_log.dir,
+                       error.message(), to_string(error.code), remedy);
   }
   return fmt::format("cannot join the quorum of cluster {}: {} ({})", cluster_id, error.message(),
                      to_string(error.code));

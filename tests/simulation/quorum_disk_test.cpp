@@ -23,6 +23,28 @@ TEST(Quorum, a_node_whose_metadata_log_fails_ends) {
   }
 }
 
+/// A controller that took the error for a missing directory ID would lose its vote.
+TEST(Quorum, a_failed_read_of_meta_properties_costs_no_vote) {
+  for (int failing = 0; failing < 4; ++failing) {
+    Scene scene(14);
+    scene.cluster.start_all();
+    ASSERT_TRUE(scene.all_ready());
+    scene.cluster.kill(1);
+    int reads = 0;
+    scene.cluster.node(1).machine().faults().intercepts = [&](std::string_view operation,
+                                                              const std::string& path) {
+      const bool is_read = operation == "read" && path.ends_with("meta.properties");
+      return is_read && reads++ == failing ? world::CallFault::io_error : world::CallFault::none;
+    };
+    scene.cluster.start(1);
+    const SimNode& node = scene.cluster.node(1);
+    ASSERT_TRUE(scene.cluster.run_until([&] { return node.ended() || node.ready(); }, 60s));
+    ASSERT_GT(reads, failing);
+    scene.cluster.start_missing();
+    EXPECT_TRUE(scene.cluster.run_until([&] { return has_recovered(scene.cluster); }, 60s));
+  }
+}
+
 /// L13: others lead by then, for it answers no fetch.
 TEST(Quorum, a_leader_whose_metadata_finds_no_room_resigns) {
   Scene scene(18);
