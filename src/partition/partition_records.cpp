@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cairn/partition/partition_records.hpp>
+#include <cairn/storage/unindexed_aborts.hpp>
 
 #include "remote_log.hpp"
 
@@ -29,7 +30,7 @@ runtime::Task<Result<PartitionSlice>> PartitionRecords::read(storage::LogRead re
       slice = std::unexpected(local.error());
     }
     if (slice && request.bound == storage::ReadBound::last_stable) {
-      auto aborted = co_await log_.aborted_transactions(request.offset, slice->next_offset);
+      auto aborted = co_await storage::aborted_in_slice(log_, request.offset, *slice);
       if (aborted) {
         slice->aborted = *std::move(aborted);
       } else {

@@ -5,6 +5,7 @@
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/producer_snapshot.hpp>
 #include <cairn/partition/repairs.hpp>
+#include <cairn/storage/unindexed_aborts.hpp>
 #include <cairn/tiering/batches.hpp>
 
 namespace cairn::partition {
@@ -105,7 +106,7 @@ runtime::Task<Result<tiering::Indexes>> SegmentUpload::state_at_end() {
   indexes[std::to_underlying(epochs)] = log::encode_epoch_checkpoint(history.entries());
   indexes[std::to_underlying(transactions)] = log::encode_transaction_index(aborted);
   // An index that no reader would accept must not replace the local one.
-  CO_TRY(log::decode_transaction_index(indexes.back(), first_));
+  CO_TRY(aborted_, log::decode_transaction_index(indexes.back(), first_));
   co_return indexes;
 }
 
@@ -121,6 +122,10 @@ runtime::Task<Result<protocol::Records>> SegmentUpload::read() {
   CO_TRY(check_unchanged());
   // Behind a gap at the segment's end, the read returns batches of the next segment.
   const bool is_beyond = slice.records.empty() || slice.next_offset > local_.next;
+  if (!is_beyond && aborted_ && !storage::find_unindexed_aborts(slice.records, *aborted_).empty()) {
+    CO_TRY(co_await storage::aborted_in_slice(partition_.log(), next_, slice));
+    co_return fail(ErrorCode::corrupt_message, "the transaction index was incomplete");
+  }
   next_ = is_beyond ? local_.next : slice.next_offset;
   co_return is_beyond ? protocol::Records() : std::move(slice.records);
 }

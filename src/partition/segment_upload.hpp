@@ -35,6 +35,7 @@ class SegmentUpload {
   Epoch leader_epoch_;
   std::uint64_t generation_;
   Offset first_, next_;  // records below the log start are left out
+  std::optional<std::vector<log::AbortedTransaction>> aborted_;  // as they are uploaded
 };
 
 }  // namespace cairn::partition

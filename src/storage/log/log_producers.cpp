@@ -14,6 +14,38 @@ namespace cairn::storage {
 
 using log::FileKind;
 
+namespace {
+
+/// Passes the valid batches from `position` on to `take`, until it returns false. Corrupt bytes are
+/// skipped, because the transactions behind them still count.
+runtime::Task<Result<>> for_valid_batches(
+    Environment& environment, const std::string& directory, std::shared_ptr<Segment> segment,
+    std::uint64_t position, const std::function<bool(const record::BatchView&)>& take) {
+  CO_TRY(const auto file, co_await segment->file(directory));
+  const std::uint64_t size = segment->size;
+  ScanFrom before{segment->base_offset, segment->base_offset};
+  while (position < size) {
+    SegmentWalk walk(environment, file, segment->base_offset, position, size);
+    for (bool more = true; more;) {
+      const auto batch = walk.next();
+      if (!batch) {
+        CO_TRY(more, co_await walk.fill());
+        continue;
+      }
+      if (!batch->crc_matches()) break;
+      position = walk.position();
+      before.next_offset = batch->next_offset();
+      if (!take(*batch)) co_return Result<>();
+    }
+    if (position == size) break;
+    segment->damage.hides_producers = true;
+    CO_TRY(position, co_await find_sound_batch(environment, file, position + 1, size, before));
+  }
+  co_return Result<>();
+}
+
+}  // namespace
+
 // ---- rebuilding from disk ----
 
 runtime::Task<Result<>> LogFiles::rebuild(log::ProducerState& producers, Offset end) {
@@ -40,6 +72,12 @@ runtime::Task<Result<>> LogFiles::rebuild(log::ProducerState& producers, Offset 
 }
 
 runtime::Task<Result<>> LogFiles::replay(log::ProducerState& producers, Offset from, Offset end) {
+  const std::function<bool(const record::BatchView&)> apply = [&](const record::BatchView& batch) {
+    if (batch.next_offset() <= from) return true;
+    from = batch.next_offset();
+    if (batch.base_offset() < end) producers.apply(batch);
+    return from < end;
+  };
   for (std::size_t i = index_of(from); from < end && i < segments_.size(); ++i) {
     const std::shared_ptr<Segment> segment = segments_[i];
     if (segment->base_offset >= end) break;
@@ -48,19 +86,7 @@ runtime::Task<Result<>> LogFiles::replay(log::ProducerState& producers, Offset f
       CO_TRY(const auto indexes, co_await segment->indexes(directory_));
       position = indexes->offsets.lookup(from).position;
     }
-    CO_TRY(auto file, co_await segment->file(directory_));
-    SegmentWalk walk(environment_, std::move(file), segment->base_offset, position, segment->size);
-    bool more = true;
-    while (more) {
-      while (const auto batch = walk.next()) {
-        if (batch->next_offset() <= from) continue;
-        from = batch->next_offset();
-        if (batch->base_offset() >= end) break;
-        producers.apply(*batch);
-      }
-      if (from >= end) break;
-      CO_TRY(more, co_await walk.fill());
-    }
+    CO_TRY(co_await for_valid_batches(environment_, directory_, segment, position, apply));
   }
   producers.set_end_offset(end);
   co_return Result<>();
@@ -86,17 +112,12 @@ runtime::Task<Result<>> LogFiles::rebuild_aborted(std::shared_ptr<Segment> segme
   const std::vector<std::shared_ptr<Segment>> segments = segments_;
   for (const auto& one : segments) {
     if (one->base_offset > segment->base_offset) break;
-    CO_TRY(auto file, co_await one->file(directory_));
-    SegmentWalk walk(environment_, std::move(file), one->base_offset, 0, one->size);
-    bool more = true;
-    while (more) {
-      while (const auto batch = walk.next()) {
-        if (batch->next_offset() <= from) continue;
-        const auto ended = producers.apply(*batch);
-        if (one == segment && ended) aborted.push_back(*ended);
-      }
-      CO_TRY(more, co_await walk.fill());
-    }
+    const std::function<bool(const record::BatchView&)> apply = [&](const auto& batch) {
+      const auto ended = batch.next_offset() > from ? producers.apply(batch) : std::nullopt;
+      if (one == segment && ended) aborted.push_back(*ended);
+      return true;
+    };
+    CO_TRY(co_await for_valid_batches(environment_, directory_, one, 0, apply));
   }
   CO_TRY(const auto indexes, co_await segment->indexes(directory_));
   for (std::size_t i = 0; i < indexes->aborted.size(); ++i) {  // it may be written to meanwhile

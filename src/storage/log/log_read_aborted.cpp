@@ -11,7 +11,8 @@ namespace {
 
 enum class NamedBatch : std::uint8_t { first, marker };
 
-/// Whether the log shows that the entry is wrong. A batch that cannot be read proves nothing.
+/// Whether the log shows that the entry is wrong. A batch that is lost or cannot be read proves
+/// nothing.
 runtime::Task<bool> contradicts_entry(PartitionLog& log, log::AbortedTransaction entry,
                                       NamedBatch which) {
   const Offset offset = which == NamedBatch::first ? entry.first_offset : entry.last_offset;
@@ -20,7 +21,9 @@ runtime::Task<bool> contradicts_entry(PartitionLog& log, log::AbortedTransaction
   const auto slice = co_await log.read(request);
   if (!slice) co_return false;
   const auto batch = record::BatchIterator(slice->records.view()).next();
-  if (!batch || batch->base_offset() > offset) co_return !log.files().may_have_gaps();
+  if (!batch || batch->base_offset() > offset) {
+    co_return !log.files().may_have_gaps() && !log.damage().range_at(offset);
+  }
   const bool is_own = batch->is_transactional() && batch->producer_id() == entry.producer_id;
   if (!is_own || batch->base_offset() != offset) co_return true;
   co_return (which == NamedBatch::marker && !batch->is_control());

@@ -51,8 +51,9 @@ struct SegmentIndexes {
 };
 
 struct SegmentDamage {
-  bool needs_check = false;  // it was found corrupt where the log's damage was out of reach
-  bool was_indexed = false;  // the indexes were rebuilt from corrupt bytes
+  bool needs_check = false;      // it was found corrupt where the log's damage was out of reach
+  bool was_indexed = false;      // the indexes were rebuilt from corrupt bytes
+  bool hides_producers = false;  // a rebuild of the producer state skipped corrupt bytes
   /// If set, a truncation renames the file to its name plus this suffix instead of deleting it.
   const char* kept_as = nullptr;
   /// The partition had no other replica when the segment was loaded, so no repair can be awaited.

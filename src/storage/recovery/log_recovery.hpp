@@ -48,6 +48,7 @@ class LogRecovery {
   runtime::Task<Result<bool>> epochs_cover_start();
   runtime::Task<Result<>> rebuild_epochs();
   runtime::Task<Result<>> recover();
+  runtime::Task<Result<ScanStart>> prepare_scan();
   runtime::Task<Result<>> pass_segment_start(Offset base);
   bool follows(const Segment& segment) const;
   runtime::Task<Result<>> take_out_behind(std::size_t index);

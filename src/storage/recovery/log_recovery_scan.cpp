@@ -17,18 +17,24 @@ namespace cairn::storage {
 
 using log::FileKind;
 
+namespace {
+
+bool has_transactions(const LogFiles& files, const log::ProducerState& producers) {
+  const auto is_transactional = [](const log::ProducerEntry& entry) {
+    return entry.coordinator_epoch >= 0 || entry.transaction_first_offset;
+  };
+  return std::ranges::any_of(files.segments(), &Segment::has_transaction_index) ||
+         std::ranges::any_of(producers.entries(), is_transactional);
+}
+
+}  // namespace
+
 runtime::Task<Result<>> LogRecovery::recover() {
   if (!made_) found_.settlement = Settlement::behind;
   const Offset point = request_.recovery_point;
-  const std::size_t first = files_.index_of(point);
+  CO_TRY(ScanStart start, co_await prepare_scan());
+  const std::size_t first = files_.index_of(start.offset);
   std::size_t index = first;
-  const ScanStart nowhere{0, files_.segments()[index]->base_offset};
-  ScanStart start = nowhere;
-  if (files_.segments()[index]->base_offset < point) {
-    CO_TRY(start, co_await scan_start(files_.segments()[index]));
-  }
-  // Producers as of the scan's start: a snapshot and the batches behind it.
-  CO_TRY(co_await files_.rebuild(found_.producers, start.offset));
   next_offset_ = batches_end_ = start.offset;
   epoch_ = epochs_.epoch_of(start.offset).value_or(no_epoch);
   epochs_.truncate_from_end(start.offset);
@@ -57,6 +63,27 @@ runtime::Task<Result<>> LogRecovery::recover() {
   found_.producers.set_end_offset(found_.end);
   found_.recovery_point.set_flushed(std::min(std::max(point, files_.first_base()), found_.end));
   co_return Result<>();
+}
+
+/// Finds where the scan begins, and rebuilds the producer state there. If that state depends on
+/// corrupt batches, a replica with transactions scans from their segment on, and so fetches them
+/// again. A later patch would restore the batches, but not the transactions that they began.
+runtime::Task<Result<LogRecovery::ScanStart>> LogRecovery::prepare_scan() {
+  const LogFiles::Segments& segments = files_.segments();
+  const std::shared_ptr<Segment> first = segments[files_.index_of(request_.recovery_point)];
+  ScanStart start{0, first->base_offset};
+  if (first->base_offset < request_.recovery_point) {
+    CO_TRY(start, co_await scan_start(first));
+  }
+  for (;;) {
+    CO_TRY(co_await files_.rebuild(found_.producers, start.offset));
+    const auto corrupt = std::ranges::find_if(segments, [&start](const auto& segment) {
+      return segment->damage.hides_producers && segment->base_offset < start.offset;
+    });
+    if (request_.only_copy || corrupt == segments.end()) co_return start;
+    if (!has_transactions(files_, found_.producers)) co_return start;
+    start = {0, (*corrupt)->base_offset};
+  }
 }
 
 /// The scan of a recovery comes to the start of a segment, all below which was found sound. What

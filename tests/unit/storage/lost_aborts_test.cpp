@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+// Aborted records stay aborted, and committed ones committed, after a disk has damaged the files
+// that tell them apart (I8).
+#include <cairn/storage/unindexed_aborts.hpp>
+
+#include "damaged_log.hpp"
+
+namespace cairn::storage::lost_aborts_test {
+
+using log::FileKind;
+using record::ControlType;
+using Markers = std::vector<std::int64_t>;
+
+class LostAborts : public ::testing::Test {
+ protected:
+  void SetUp() override { ASSERT_TRUE(stage.open()); }
+
+  void write() { ASSERT_TRUE(stage.append(testing::damaged::in_transaction(0, sequence_++))); }
+  void pad() { ASSERT_TRUE(stage.append(testing::make_batch({.value_size = 600}))); }
+  void end(ControlType type) {
+    ASSERT_TRUE(
+        stage.append(record::build_marker_batch({type, 1}, ProducerId(50), ProducerEpoch(0), 1),
+                     Epoch(0), record::Origin::coordinator));
+  }
+  void roll() { ASSERT_TRUE(stage.run(stage.log()->roll())); }
+  void flush_and_kill() {
+    ASSERT_TRUE(stage.run(stage.log()->flush()));
+    recovery_point_ = stage.log()->flushed();
+    stage.kill();
+    stage.boot();
+  }
+  void recover(bool is_only_copy) {
+    OpenLog request = stage.request();
+    request.recovery_point = recovery_point_;
+    request.only_copy = is_only_copy;
+    stage.log() =
+        stage.run(PartitionLog::open(stage.environment(), stage.health(), request)).value();
+  }
+  static std::string file(std::int64_t base, FileKind kind) {
+    return testing::damaged::folder + "/" + log::file_name(Offset(base), kind);
+  }
+  void cut(const std::string& path, std::size_t size) {
+    Bytes content = stage.machine().content(path).value();
+    content.resize(size);
+    stage.machine().damage(path, content);
+  }
+  /// The markers' offsets in the list that a read_committed fetch gets.
+  Markers aborts_at(std::int64_t offset) {
+    const LogSlice slice = stage.read(Offset(offset)).value();
+    const auto aborted = stage.run(aborted_in_slice(*stage.log(), Offset(offset), slice)).value();
+    Markers markers;
+    for (const log::AbortedTransaction& one : aborted) markers.push_back(one.last_offset.value());
+    return markers;
+  }
+  void write_two_aborts() {
+    for (const ControlType type : {ControlType::abort, ControlType::commit, ControlType::abort}) {
+      write();
+      end(type);
+    }
+    roll();
+    flush_and_kill();
+  }
+  /// The transaction at offset 3 spans a roll, whose producer snapshot is lost. Batch 2 is corrupt.
+  void abort_behind_corruption() {
+    write();
+    end(ControlType::commit);
+    pad();
+    write();
+    roll();
+    end(ControlType::abort);
+    flush_and_kill();
+    stage.machine().damage(file(4, FileKind::producer_snapshot), std::nullopt);
+    stage.machine().flip_bit(file(0, FileKind::segment), first_transaction_size() + 8, 6);
+  }
+  static std::size_t first_transaction_size() {
+    return testing::damaged::in_transaction(0, 0).size() +
+           record::build_marker_batch({}, ProducerId(50), ProducerEpoch(0), 1).size();
+  }
+
+  testing::Stage stage;
+
+ private:
+  std::int32_t sequence_ = 0;
+  Offset recovery_point_;
+};
+
+TEST_F(LostAborts, a_read_restores_a_missing_transaction_index) {
+  write_two_aborts();
+  stage.machine().damage(file(0, FileKind::transaction_index), std::nullopt);
+  recover(false);
+  EXPECT_EQ(aborts_at(0), (Markers{1, 5}));
+  EXPECT_EQ(stage.run(stage.log()->aborted_transactions(Offset(4), Offset(5))).value().size(), 1U)
+      << "a read that ends before the marker";
+}
+
+TEST_F(LostAborts, a_read_restores_a_transaction_index_that_has_lost_its_last_entry) {
+  write_two_aborts();
+  cut(file(0, FileKind::transaction_index), log::AbortedTransaction::encoded_size);
+  recover(false);
+  EXPECT_EQ(aborts_at(0), (Markers{1, 5}));
+}
+
+TEST_F(LostAborts, an_intact_index_is_not_rebuilt_for_a_marker_without_records) {
+  write();
+  end(ControlType::abort);
+  end(ControlType::abort);
+  const testing::damaged::Errors warnings(logging::Level::warn);
+  EXPECT_EQ(aborts_at(0), Markers{1});
+  EXPECT_EQ(warnings.text(), "");
+}
+
+TEST_F(LostAborts, an_entry_outlives_its_marker_and_hides_no_later_transaction) {
+  write();
+  end(ControlType::abort);
+  roll();
+  write();
+  end(ControlType::commit);
+  flush_and_kill();
+  cut(file(0, FileKind::segment), testing::damaged::in_transaction(0, 0).size());
+  recover(true);
+  EXPECT_EQ(aborts_at(0), Markers{1});
+  EXPECT_EQ(aborts_at(1), Markers{}) << "the read continues with the committed transaction";
+}
+
+TEST_F(LostAborts, an_only_copy_finds_the_transactions_behind_a_corrupt_batch) {
+  abort_behind_corruption();
+  recover(true);
+  EXPECT_EQ(stage.log()->log_end(), Offset(5));
+  EXPECT_EQ(aborts_at(3), Markers{4});
+}
+
+TEST_F(LostAborts, a_replica_fetches_corrupt_batches_again_if_its_transactions_depend_on_them) {
+  abort_behind_corruption();
+  recover(false);
+  EXPECT_EQ(stage.log()->log_end(), Offset(2));
+  EXPECT_TRUE(stage.log()->damage().loss());
+}
+
+}  // namespace cairn::storage::lost_aborts_test
