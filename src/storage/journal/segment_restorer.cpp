@@ -3,10 +3,13 @@
 
 #include <algorithm>
 
+#include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/record/batch.hpp>
+
+#include "recovery/set_aside.hpp"
 
 namespace cairn::storage {
 namespace {
@@ -31,8 +34,8 @@ std::string directory_name_of(const log::JournalEntry& entry) {
 
 runtime::Task<Result<>> SegmentRestorer::restore(const log::JournalRecord::Append& append,
                                                  JournalState state, ReplayedJournal& counts) {
-  CO_TRY(runtime::File* const file, co_await segment_of(append.entry));
-  if (file == nullptr) co_return Result<>();
+  CO_TRY(runtime::File* const file, co_await segment_of(append.entry, state));
+  if (file == nullptr) co_return co_await save_if_segment_is_lost(append, state);
   // A released entry of an earlier segment would undo its compaction.
   if (state == JournalState::without_header && !MUTANT("J24")) {
     CO_TRY(const bool is_last, co_await is_in_last_segment(append.entry));
@@ -50,7 +53,8 @@ runtime::Task<Result<>> SegmentRestorer::restore(const log::JournalRecord::Appen
         CO_TRY(is_anchored, co_await may_write(*file, append.entry, state));
       }
       CO_TRY(const bool is_taken, co_await has_other_batch(*file, at, batch->crc()));
-      if (!is_anchored || is_taken) co_return Result<>();
+      if (is_taken) co_return Result<>();
+      if (!is_anchored) co_return co_await save(append);
       ++counts.missing;
       counts.restored_ends[directory_name_of(append.entry)] = batch->next_offset();
       if (writes_) {
@@ -61,6 +65,49 @@ runtime::Task<Result<>> SegmentRestorer::restore(const log::JournalRecord::Appen
     at += bytes.size();
   }
   co_return Result<>();
+}
+
+/// Retention deletes only the first segments. The cleaner and a truncation release their entries,
+/// but a corrupt journal may have lost that release.
+runtime::Task<Result<>> SegmentRestorer::save_if_segment_is_lost(
+    const log::JournalRecord::Append& append, JournalState state) {
+  if (state != JournalState::intact || !is_of_its_log(append.entry)) co_return Result<>();
+  CO_TRY(const SegmentBases bases, co_await bases_of(append.entry));
+  if (append.entry.segment < bases.first) co_return Result<>();
+  co_return co_await save(append);
+}
+
+/// The batch before these is lost, so they cannot return to their segment. They were acknowledged,
+/// unless the power failed while that batch was being flushed. A full disk must not stop the
+/// replay.
+runtime::Task<Result<>> SegmentRestorer::save(const log::JournalRecord::Append& append) {
+  if (!writes_ || !is_of_its_log(append.entry)) co_return Result<>();
+  const Result<> saved = co_await append_to_saved(append);
+  if (saved || !runtime::is_no_space(saved.error())) co_return saved;
+  logging::error("cannot save batches of the journal that follow a gap: file={} cause={}",
+                 path_of(append.entry), saved.error().why);
+  co_return Result<>();
+}
+
+runtime::Task<Result<>> SegmentRestorer::append_to_saved(const log::JournalRecord::Append& append) {
+  const std::string segment = path_of(append.entry);
+  auto saved = saved_.find(segment);
+  if (saved == saved_.end()) {
+    CO_TRY(std::string name, co_await name_for_tail(disk_, segment, append.entry.position));
+    logging::error("saving batches of the journal that follow a gap in their segment: file={}",
+                   name);
+    saved = saved_.emplace(segment, std::move(name)).first;
+  }
+  CO_TRY(const auto file, co_await disk_.open(saved->second, runtime::OpenMode::create));
+  touched_.insert(saved->second);
+  grown_folders_.insert(folder_of(append.entry));
+  CO_TRY(const std::uint64_t size, co_await file->size());
+  co_return co_await file->write_at(size, {&append.batches, 1});
+}
+
+bool SegmentRestorer::is_of_its_log(const log::JournalEntry& entry) const {
+  const auto known = topic_ids_.find(folder_of(entry));
+  return known != topic_ids_.end() && known->second == entry.topic_id;
 }
 
 /// Entries that follow a corrupt one are written after a gap. Recovery truncates the log there and
@@ -91,26 +138,43 @@ runtime::Task<Result<bool>> SegmentRestorer::is_unwritten_from(runtime::File& fi
 }
 
 runtime::Task<Result<bool>> SegmentRestorer::is_in_last_segment(const log::JournalEntry& entry) {
+  CO_TRY(const SegmentBases bases, co_await bases_of(entry));
+  co_return entry.segment >= bases.last_filled;
+}
+
+runtime::Task<Result<SegmentRestorer::SegmentBases>> SegmentRestorer::bases_of(
+    const log::JournalEntry& entry) {
   const std::string folder = folder_of(entry);
-  const auto [last, is_new] = last_segments_.try_emplace(folder, no_offset);
-  if (is_new) {
-    CO_TRY(const auto names, co_await disk_.list(folder));
-    for (const runtime::DirectoryEntry& name : names) {
-      const auto file = log::parse_file_name(name.name);
-      if (!file || file->kind != log::FileKind::segment) continue;
-      CO_TRY(const runtime::FileStatus status, co_await disk_.stat(folder + "/" + name.name));
-      if (status.size > 0) last->second = std::max(last->second, file->offset);
-    }
+  if (const auto known = bases_.find(folder); known != bases_.end()) co_return known->second;
+  SegmentBases bases;
+  Offset retired_end = no_offset;
+  CO_TRY(const auto names, co_await disk_.list(folder));
+  for (const runtime::DirectoryEntry& name : names) {
+    const auto file = log::parse_file_name(name.name);
+    if (!file || file->kind != log::FileKind::segment) continue;
+    CO_TRY(const runtime::FileStatus status, co_await disk_.stat(folder + "/" + name.name));
+    if (status.size > 0) bases.last_filled = std::max(bases.last_filled, file->offset);
+    bases.last = std::max(bases.last, file->offset);
+    if (file->state == log::FileState::deleted)
+      retired_end = std::max(retired_end, file->offset + 1);
+    if (bases.first == no_offset || file->offset < bases.first) bases.first = file->offset;
   }
-  co_return entry.segment >= last->second;
+  bases.first = std::max(bases.first, retired_end);
+  co_return bases_[folder] = bases;
+}
+
+std::string SegmentRestorer::path_of(const log::JournalEntry& entry) const {
+  return folder_of(entry) + "/" + log::file_name(entry.segment, log::FileKind::segment);
 }
 
 std::string SegmentRestorer::folder_of(const log::JournalEntry& entry) const {
   return directory_ + "/" + directory_name_of(entry);
 }
 
-/// Null: retention or a deletion has removed it, or its name was never durable.
-runtime::Task<Result<runtime::File*>> SegmentRestorer::segment_of(const log::JournalEntry& entry) {
+/// Null: retention or a deletion has removed it, or it is lost. A lost last segment is created
+/// again if the journal has its first batch.
+runtime::Task<Result<runtime::File*>> SegmentRestorer::segment_of(const log::JournalEntry& entry,
+                                                                  JournalState state) {
   if (entry.topic.contains('/')) co_return nullptr;
   const std::string folder = folder_of(entry);
   const auto [known, is_new] = topic_ids_.try_emplace(folder);
@@ -127,12 +191,18 @@ runtime::Task<Result<runtime::File*>> SegmentRestorer::segment_of(const log::Jou
   const bool may_match =
       known->second ? known->second == entry.topic_id : entry.position > 0 && !MUTANT("J25");
   if (!may_match) co_return nullptr;
-  const std::string path = folder + "/" + log::file_name(entry.segment, log::FileKind::segment);
+  const std::string path = path_of(entry);
   if (const auto found = open_.find(path); found != open_.end()) co_return found->second.get();
   if (open_.size() >= most_open_segments) open_.erase(std::prev(open_.end()));
   auto file =
       co_await disk_.open(path, writes_ ? runtime::OpenMode::write : runtime::OpenMode::read);
-  if (!file && runtime::is_not_found(file.error())) co_return nullptr;
+  if (!file && runtime::is_not_found(file.error())) {
+    if (!writes_ || entry.position > 0 || state != JournalState::intact) co_return nullptr;
+    CO_TRY(const SegmentBases bases, co_await bases_of(entry));
+    if (entry.segment <= bases.last) co_return nullptr;
+    file = co_await disk_.open(path, runtime::OpenMode::create);
+    grown_folders_.insert(folder);
+  }
   if (!file) co_return std::unexpected(file.error());
   touched_.insert(path);
   co_return (open_[path] = *std::move(file)).get();
@@ -179,6 +249,9 @@ runtime::Task<Result<>> SegmentRestorer::flush(runtime::DirectoryLock* lock) {
       CO_TRY(file, co_await disk_.open(path, runtime::OpenMode::write));
     }
     CO_TRY(co_await file->sync());
+  }
+  for (const std::string& folder : grown_folders_) {
+    CO_TRY(co_await disk_.sync_directory(folder));
   }
   co_return Result<>();
 }

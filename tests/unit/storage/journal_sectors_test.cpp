@@ -74,6 +74,42 @@ TEST_F(JournalSectors, a_start_replays_the_rest_keeps_the_file_and_marks_the_los
   EXPECT_TRUE(node.text(saved[0]).contains("cccccccccc")) << "the batch after the gap";
 }
 
+TEST_F(JournalSectors, batches_whose_predecessor_is_lost_are_saved) {
+  write_and_lose_power();
+  machine().damage(segment_of(0), Bytes());
+  ASSERT_TRUE(node.start());
+  node.crash();
+  const auto saved = machine().files_below(segment_of(0) + ".damaged");
+  ASSERT_EQ(saved.size(), 1U);
+  for (const char fill : {'a', 'b', 'c'}) {
+    EXPECT_TRUE(node.text(saved[0]).contains(std::string(10, fill))) << fill;
+  }
+  EXPECT_TRUE(machine().files_below(segment_of(1) + ".damaged").empty());
+}
+
+TEST_F(JournalSectors, a_lost_active_segment_is_restored_from_the_journal) {
+  warm_up(1);
+  ASSERT_TRUE(node.stage.run(log(0)->roll()));
+  for (const char fill : {'a', 'b', 'c'}) commit(0, fill);
+  node.crash();
+  machine().damage("/a/topic-0/00000000000000000001.log", std::nullopt);
+  replay(ReplayMode::apply);
+  node.crash();
+  ASSERT_TRUE(node.start());
+  EXPECT_EQ(log(0)->log_end(), Offset(4));
+}
+
+TEST_F(JournalSectors, a_segment_that_retention_deleted_is_neither_restored_nor_saved) {
+  warm_up(1);
+  commit(0, 'a');
+  ASSERT_TRUE(node.stage.run(log(0)->roll()));
+  commit(0, 'b');
+  node.crash();
+  machine().damage(segment_of(0), std::nullopt);
+  replay(ReplayMode::apply);
+  EXPECT_TRUE(machine().files_below(segment_of(0)).empty());
+}
+
 TEST_F(JournalSectors, batches_after_a_gap_replace_only_zeros) {
   write_and_lose_power();
   corrupt(first_extent, 1, SectorFault::zeroed);
