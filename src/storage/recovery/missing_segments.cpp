@@ -20,7 +20,6 @@ runtime::Task<Result<>> MissingSegments::find(const log::EpochCache& saved,
   const std::optional<Offset> orphan = report_orphans(retired);
   if (files_.segments().empty()) co_return Result<>();
   if (request_.partition.topic == log::metadata_topic_name) co_return Result<>();
-  if (request_.only_copy) co_return co_await record_ranges();
   const bool is_compacted = is_or_was_compacted(request_);
   if (is_compacted) {
     CO_TRY(co_await read_list());
@@ -94,9 +93,13 @@ runtime::Task<Result<>> MissingSegments::find_after(std::shared_ptr<Segment> seg
   if (names_.contains(missing_marker_name(base)) && segment->size == 0) co_return Result<>();
   CO_TRY(const std::set<Offset> lost, co_await lost_bases_between(base, next));
   const bool has_shrunk = segment->size < listed_size(base);
-  if (lost.empty() && segment->size > 0 && !has_shrunk) co_return Result<>();
+  if (lost.empty() && segment->size > 0 && segment->size == listed_size(base)) co_return Result<>();
+  // A power loss can take the list. Only the last batches are read then, to keep the start short.
+  Result<std::uint64_t> from = 0;
+  if (lost.empty() && !has_shrunk)
+    from = co_await segment->last_indexed_position(files_.directory());
   CO_TRY(const SegmentEnd end,
-         co_await find_segment_end(environment_, files_.directory(), *segment, 0));
+         co_await find_segment_end(environment_, files_.directory(), *segment, from.value_or(0)));
   segment->close_file();
   if (end.position != segment->size) {
     segment->damage.needs_check = true;  // its repair covers all offsets up to its successor
@@ -149,7 +152,13 @@ runtime::Task<Result<Bytes>> MissingSegments::read_if_present(std::string name) 
   co_return co_await runtime::read_file(environment_.disk, files_.path(name));
 }
 
+/// An only copy cannot be repaired, so its loss is only reported.
 runtime::Task<Result<>> MissingSegments::add_placeholder(Offset base) {
+  if (request_.only_copy) {
+    logging::error("a segment that held offset {} is missing or truncated: directory={}", base,
+                   files_.directory());
+    co_return Result<>();
+  }
   CO_TRY(co_await write_placeholder(environment_.disk, files_, base));
   names_.insert(missing_marker_name(base));
   if (files_.segments()[files_.index_of(base)]->base_offset != base) {

@@ -8,6 +8,7 @@
 
 #include "cleaner_stage.hpp"
 #include "corruption_stage.hpp"
+#include "damaged_log.hpp"
 
 namespace cairn::storage::testing::lost_segment_test {
 
@@ -78,6 +79,22 @@ TEST_F(LostSegment, that_was_shortened_is_found_by_its_indexes_SEG3) {
   fill_compacted();
   stage.machine().damage(file_of(4), batches(4, 7));
   expect_lost(14, 16);
+}
+
+TEST_F(LostSegment, that_was_shortened_is_found_without_the_list) {
+  fill_compacted();
+  remove(list_file);
+  stage.machine().damage(file_of(4), batches(4, 7));
+  expect_lost(14, 16);
+}
+
+TEST_F(LostSegment, of_a_compacted_only_copy_is_reported) {
+  fill_compacted();
+  is_only_copy = true;
+  const damaged::Errors errors;
+  shorten_first_segment();
+  EXPECT_TRUE(errors.say("held offset 6 is missing or truncated")) << errors.text();
+  EXPECT_EQ(served().size(), 11 * batch_size());
 }
 
 TEST_F(LostSegment, without_any_file_is_found_by_the_list_SEG4) {
