@@ -87,7 +87,14 @@ runtime::Task<> DelayedDeletes::run() {
 
 void DirectoryHealth::fail(const Error& error, std::string_view what) {
   if (failed_.is_set()) return;
-  logging::error("log directory {} is now offline: {}: {}", path_, what, error.why);
+  const std::string remedy = fmt::format(
+      ". If the disk has unreadable sectors, replace it, or stop the node and run `cairn log "
+      "repair {}`",
+      path_);
+  const bool is_io_error =
+      error.code == ErrorCode::kafka_storage_error && !runtime::is_no_space(error);
+  logging::error("log directory {} is now offline: {}: {}{}", path_, what, error.why,
+                 is_io_error ? remedy : "");
   failed_.set();
 }
 

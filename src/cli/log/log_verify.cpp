@@ -7,6 +7,7 @@
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/raft/quorum_state.hpp>
 #include <cairn/storage/journal_replay.hpp>
+#include <cairn/storage/unreadable_files.hpp>
 #include <cairn/storage/verify.hpp>
 
 #include "core/output.hpp"
@@ -162,6 +163,10 @@ Task<Result<storage::Repairs>> repair_logs(storage::Environment& environment, Pa
 Task<Result<storage::Repairs>> repair_one(storage::Environment& environment, PathKind kind,
                                           std::string path, storage::RepairOptions options) {
   const bool acts = options.mode == storage::RepairMode::act;
+  CO_TRY(const auto replaced,
+         co_await storage::replace_unreadable_files(environment.disk, path, options.mode));
+  // At once, because a later step may fail, and the next run no longer finds these files.
+  for (const std::string& line : replaced) say("{}{}\n", acts ? "" : "dry run: ", line);
   CO_TRY(const auto journals, co_await journals_of(environment.disk, kind, path, acts));
   CO_TRY(storage::Repairs repairs, co_await repair_logs(environment, kind, path, options));
   for (const auto& journal : journals) {

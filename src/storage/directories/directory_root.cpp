@@ -24,11 +24,23 @@ bool is_harmless(std::string_view name) {
          name == ballast_file || name == "cairn-metadata-offset" || name == "lost+found";
 }
 
+/// How many directories at the end of the path do not exist.
+runtime::Task<int> count_missing_levels(runtime::Disk& disk, std::string path) {
+  int levels = 0;
+  for (; path.size() > 1; path = runtime::parent_directory(path)) {
+    const auto status = co_await disk.stat(path);
+    if (status && status->exists) break;
+    ++levels;
+  }
+  co_return levels;
+}
+
 }  // namespace
 
 // ---- lock and identity ----
 
 runtime::Task<StartResult<>> DirectoryRoot::lock() {
+  created_levels_ = co_await count_missing_levels(environment_.disk, path());
   const Result<> made = co_await environment_.disk.create_directory(path());
   if (!made) {
     fault_ = {made.error(), "cannot be created"};
@@ -91,8 +103,8 @@ runtime::Task<StartResult<>> DirectoryRoot::format(std::string cluster_id, Broke
     if (meta_->directory_id && complete) co_return StartResult<>();
   } else if (!empty_) {
     co_return cannot_start(
-        "{} is not empty and not a log directory (it has no meta.properties): empty it or choose "
-        "another",
+        "{} is not empty and not a log directory (it has no meta.properties): if it was one, "
+        "restore that file from a backup; otherwise empty it or choose another",
         path());
   }
   if (!meta_) {  // the data that a marker covered no longer exists
@@ -103,7 +115,8 @@ runtime::Task<StartResult<>> DirectoryRoot::format(std::string cluster_id, Broke
   meta.cluster_id = cluster_id;
   meta.node_id = node_id;
   if (!meta.directory_id) meta.directory_id = Uuid::random(environment_.random);
-  co_await sync_parents();  // first, so that a formatted directory is durable
+  // First, so that a formatted directory is durable.
+  if (auto synced = co_await sync_parents(); !synced) co_return synced;
   Bytes content = encode_meta_properties(meta);
   const Result<> written =
       co_await runtime::replace_file(environment_.disk, name, std::move(content));
@@ -112,13 +125,20 @@ runtime::Task<StartResult<>> DirectoryRoot::format(std::string cluster_id, Broke
   co_return StartResult<>();
 }
 
-/// Syncs the parent directories, which may be new too. An unreadable one was not created here.
-runtime::Task<> DirectoryRoot::sync_parents() {
-  for (std::string above = path(); above.size() > 1 && above != ".";) {
+/// A power loss can remove a new directory with all its files unless its parent was synced. The
+/// other parents may be unreadable or read-only.
+runtime::Task<StartResult<>> DirectoryRoot::sync_parents() {
+  int level = 0;
+  for (std::string above = path(); above.size() > 1 && above != "."; ++level) {
     above = runtime::parent_directory(above);
     const Result<> synced = co_await environment_.disk.sync_directory(above);
-    if (!synced) logging::warn("{} cannot be synced: {}", above, synced.error().why);
+    if (synced) continue;
+    if (level < created_levels_) {
+      co_return cannot_start("{} cannot be synced: {}", above, synced.error().why);
+    }
+    logging::warn("{} cannot be synced: {}", above, synced.error().why);
   }
+  co_return StartResult<>();
 }
 
 // ---- the clean marker ----

@@ -76,7 +76,7 @@ class DirectoryRoot {
  private:
   std::string file(std::string_view name) const { return path() + "/" + std::string(name); }
   runtime::Task<> read_identity();
-  runtime::Task<> sync_parents();
+  runtime::Task<StartResult<>> sync_parents();
   runtime::Task<Result<>> replay_journal(ReplayMode mode);
   runtime::Task<> free_space_for_replay(CommittedMetadata committed);
   /// Deletes the marker. Returns false if there was none.
@@ -90,7 +90,8 @@ class DirectoryRoot {
   std::optional<Fault> fault_;
   std::unique_ptr<runtime::DirectoryLock> lock_;
   std::optional<MetaProperties> meta_;
-  bool empty_ = true;  // held no files of significance when it was locked
+  int created_levels_ = 0;  // directories at the end of its path that lock() has created
+  bool empty_ = true;       // held no files of significance when it was locked
   runtime::Turn marker_turn_, sync_turn_;
   Result<> synced_;  // the first failure of sync_all(): the kernel reports it only once
   std::optional<bool> was_clean_;  // set once the marker was removed

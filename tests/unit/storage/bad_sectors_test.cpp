@@ -3,9 +3,11 @@
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/metadata/batches.hpp>
 #include <cairn/storage/metadata_rescue.hpp>
+#include <cairn/storage/unreadable_files.hpp>
 #include <cairn/storage/verify.hpp>
 
 #include "damaged_log.hpp"
+#include "directories_stage.hpp"
 
 namespace cairn::storage::bad_sectors_test {
 
@@ -58,6 +60,9 @@ class BadSectors : public ::testing::Test {
     const auto done = stage.run(repair_partition(stage.environment(), verify(), {}));
     ASSERT_TRUE(done) << done.error().why;
     EXPECT_TRUE(done->complete);
+  }
+  Result<std::vector<std::string>> replace_unreadable(RepairMode mode = RepairMode::act) {
+    return stage.run(replace_unreadable_files(stage.process().disk(), "/data", mode));
   }
 
   Stage stage;
@@ -112,6 +117,58 @@ TEST_F(BadSectors, a_repair_replaces_every_unreadable_file_that_holds_no_records
   EXPECT_FALSE(verify().damaged());
   EXPECT_EQ(verify().log_end, end);
   EXPECT_FALSE(stage.machine().content(high_watermarks));
+}
+
+TEST_F(BadSectors, a_repair_keeps_the_batches_around_an_unreadable_sector_of_a_segment) {
+  const Offset end = fill_and_close();
+  const std::string segment = testing::damaged::files_of(stage, ".log").at(1);
+  const std::uint64_t batches = verify().batches;
+  stage.machine().corrupt_sectors(segment, 512, 513, SectorFault::unreadable);
+  EXPECT_EQ(replace_unreadable(RepairMode::only_say).value().size(), 1U);
+  EXPECT_TRUE(verify().unreadable) << "a dry run changes nothing";
+  EXPECT_EQ(replace_unreadable().value().size(), 1U);
+  EXPECT_TRUE(stage.machine().has_unreadable_sector(segment + ".damaged"));
+  EXPECT_GE(verify().batches, batches - 4);
+  repair();
+  ASSERT_TRUE(stage.open());
+  EXPECT_EQ(stage.log()->log_end(), end);
+  EXPECT_TRUE(stage.log()->damage().loss());
+}
+
+TEST_F(BadSectors, an_interrupted_replacement_of_an_unreadable_segment_is_completed) {
+  fill_and_close();
+  const std::string segment = testing::damaged::files_of(stage, ".log").at(1);
+  stage.machine().corrupt_sectors(segment, 512, 513, SectorFault::unreadable);
+  const Bytes readable = stage.machine().content(segment).value();
+  const world::DiskSnapshot before = stage.machine().snapshot();
+  for (int failing = 0;; ++failing) {
+    stage.machine().restore(before, [](const std::string&) { return true; });
+    int changes = 0;
+    stage.machine().faults().fails = [&](std::string_view operation, const std::string&) {
+      return (operation == "rename" || operation == "sync") && changes++ == failing;
+    };
+    const bool is_complete = replace_unreadable().has_value();
+    stage.machine().faults() = {};
+    stage.crash();
+    stage.boot();
+    ASSERT_TRUE(replace_unreadable()) << failing;
+    ASSERT_EQ(stage.machine().content(segment), readable) << failing;
+    ASSERT_FALSE(stage.machine().has_unreadable_sector(segment)) << failing;
+    if (is_complete) break;
+  }
+}
+
+TEST(NewDirectory, is_not_formatted_unless_its_parent_can_be_synced) {
+  for (const std::string failing : {"/", "/data"}) {
+    testing::Directories node({"/data/new"});
+    node.metadata_path = "/data/new";
+    node.stage.machine().faults().fails = [&](std::string_view operation, const std::string& path) {
+      return operation == "sync" && path == failing;
+    };
+    // The root gets no new entry, and may be read-only.
+    EXPECT_EQ(node.start().has_value(), failing == "/");
+    node.kill();
+  }
 }
 
 }  // namespace cairn::storage::bad_sectors_test
