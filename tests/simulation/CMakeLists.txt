@@ -123,3 +123,5 @@ cairn_test_program(cairn_backup_cost_tests SOURCES backup_cost_test.cpp backup_c
 cairn_test_program(cairn_checkers_tests SOURCES checkers_test.cpp checkers.cpp checkers_topics.cpp
                    transaction_checkers_test.cpp transaction_checkers.cpp group_checkers_test.cpp
                    ownership_checker.cpp share_checkers.cpp LINK cairn_runtime_asio)
+
+add_subdirectory(sweeps)
