@@ -150,10 +150,8 @@ Result<> append_wrapped(const Message& wrapper, const DecompressionLimit& limit,
                                                  static_cast<std::uint64_t>(last) +
                                                  static_cast<std::uint64_t>(message.offset));
     }
-    if (relative && append_time) {
-      message.timestamp = wrapper.timestamp;
-      message.attributes |= log_append_time_attribute;
-    }
+    if (relative && append_time) message.timestamp = wrapper.timestamp;
+    message.attributes = wrapper.attributes;  // the wrapper has the timestamp type (KIP-32)
     to.push_back(to_record(message));
   }
   return {};
@@ -211,7 +209,7 @@ Result<Bytes> up_convert(BytesView message, ConvertedTo use) {
   }
   BatchBuilder builder(options);
   constexpr std::int64_t widest = std::numeric_limits<std::int32_t>::max();
-  Offset next = first.offset;
+  Offset next{0};
   for (const LegacyRecord& record : records) {
     if (record.offset < next || record.offset - first.offset >= widest) {
       return fail(ErrorCode::corrupt_message, "inner message offsets are out of order or range");
