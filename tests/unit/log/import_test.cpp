@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cairn/log/import.hpp>
@@ -37,6 +38,38 @@ TEST(Import, rejects_markers_corruption_and_more_offsets_than_a_segment_holds) {
   EXPECT_EQ(code_of(first_to_import(corrupt, Offset(0))), ErrorCode::corrupt_message);
   const Bytes wide = spanning({{0, most_imported_offsets}, {most_imported_offsets, 1LL << 31}});
   EXPECT_EQ(code_of(first_to_import(wide, Offset(0))), ErrorCode::invalid_record);
+}
+
+TEST(Import, rejects_a_batch_whose_header_no_append_could_have_written) {
+  const auto code_with = [](Bytes batch, std::size_t at, auto value) {
+    store_big_endian(batch.data() + at, value);
+    record::stamp_crc(batch);
+    return code_of(first_to_import(batch, record::BatchView::parse(batch)->base_offset()));
+  };
+  namespace layout = record::layout;
+  namespace attribute = record::attribute;
+  const Bytes plain = spanning({{0, 2}});
+  const auto marker = [](record::ControlType type) {
+    return record::build_marker_batch({.type = type}, no_producer, no_producer_epoch, 0);
+  };
+  Bytes commit = marker(record::ControlType::commit);
+  store_big_endian(commit.data() + layout::attributes, attribute::control);
+  EXPECT_EQ(code_with(plain, layout::record_count, 2), ErrorCode::none);
+  EXPECT_EQ(code_with(commit, layout::record_count, 1), ErrorCode::none);
+  EXPECT_THAT(
+      (std::array{
+          code_with(plain, layout::record_count, 3), code_with(plain, layout::record_count, -1),
+          code_with(plain, layout::last_offset_delta, -1),
+          code_with(plain, layout::base_offset, std::int64_t{-1}),
+          code_with(plain, layout::base_offset, std::int64_t{INT64_MAX - 9}),
+          code_with(plain, layout::attributes, attribute::transactional),
+          code_with(plain, layout::attributes, attribute::codec),
+          code_with(commit, layout::record_count, 0),
+          code_with(commit, layout::last_offset_delta, 1),
+          code_with(commit, layout::attributes, std::int16_t{attribute::control | 1}),
+          code_with(commit, layout::records, std::int8_t{2}),
+          code_with(marker(record::ControlType::abort), layout::attributes, attribute::control)}),
+      ::testing::Each(ErrorCode::invalid_record));
 }
 
 }  // namespace cairn::log::import_test

@@ -39,6 +39,7 @@ class GuardedLog : public ::testing::Test {
                   {.origin = record::Origin::coordinator, .rule = rule_});
   }
   bool is_open() const { return state_.entry(producer)->transaction_first_offset.has_value(); }
+  void expire_after(std::int64_t milliseconds) { state_.expire(now_ + milliseconds); }
   static ProducerEpoch epoch_of(int epoch) {
     return ProducerEpoch(static_cast<std::int16_t>(epoch));
   }
@@ -68,6 +69,20 @@ TEST_F(GuardedLog, takes_the_first_batch_with_its_guard_and_the_next_without) {
   EXPECT_EQ(write(0, guard), ErrorCode::none);
   EXPECT_FALSE(begin(0)) << "nobody need be asked";
   EXPECT_EQ(write(0, std::nullopt, 1), ErrorCode::none);
+}
+
+TEST_F(GuardedLog, keeps_a_guard_for_as_long_as_an_idle_producer) {
+  const std::int64_t expiration_ms = ProducerStateOptions().expiration_ms;
+  const Guard expired = begin(0);
+  expire_after(expiration_ms + 1);
+  EXPECT_EQ(write(0, expired), ErrorCode::invalid_txn_state);
+  const Guard kept = begin(0);
+  expire_after(expiration_ms);
+  EXPECT_EQ(write(0, kept), ErrorCode::none);
+}
+
+TEST_F(GuardedLog, takes_no_batch_with_the_guard_of_another_epoch) {
+  EXPECT_EQ(write(1, begin(0)), ErrorCode::invalid_txn_state);
 }
 
 // [KAFKA-12671]
