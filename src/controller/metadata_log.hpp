@@ -140,6 +140,7 @@ class MetadataLog {
   void note_room(Room room);
   runtime::Task<Result<bool>> is_empty();
   runtime::Task<Result<LoadedMetadata>> load(Membership& who);
+  runtime::Task<Result<>> finish_installation(raft::SnapshotId latest);
   runtime::Task<Result<>> discard_corrupt_log(const Membership& who, std::string cause);
   runtime::Task<Result<protocol::Records>> read_verified(Offset from, std::size_t max_bytes);
   bool is_sole_voter(const Membership& who) const;

@@ -121,12 +121,12 @@ runtime::Task<Result<LoadedMetadata>> MetadataLog::load(Membership& who) {
   Offset scan_from = log_->log_start();
   if (!snapshots_.empty()) {
     const raft::SnapshotId latest = snapshots_.back();
-    if (latest.end_offset > log_->log_end()) {  // it came from a leader and the log did not follow
-      CO_TRY(co_await log_->truncate_fully_and_start_at(latest.end_offset));
-    }
+    CO_TRY(co_await finish_installation(latest));
     log_->set_high_watermark(latest.end_offset);  // what a snapshot holds is committed
     loaded.startup.latest_snapshot = latest;
-    loaded.startup.earliest_snapshot = snapshots_.front();
+    // A crash may have left snapshots below the log start, whose epochs say nothing about the log.
+    loaded.startup.earliest_snapshot =
+        *std::ranges::lower_bound(snapshots_, log_->log_start(), {}, &raft::SnapshotId::end_offset);
     scan_from = std::max(scan_from, std::min(latest.end_offset, log_->log_end()));
   }
   CO_TRY(co_await scan_control_records(scan_from, loaded));
@@ -139,6 +139,20 @@ runtime::Task<Result<LoadedMetadata>> MetadataLog::load(Membership& who) {
   loaded.startup.log_end = log_->log_end();
   loaded.startup.epochs = log_->epochs();
   co_return loaded;
+}
+
+/// A log that lacks the snapshot's last record is the one that a leader's snapshot was to replace.
+/// It is either shorter, or ends with records of an earlier epoch that were never committed.
+runtime::Task<Result<>> MetadataLog::finish_installation(raft::SnapshotId latest) {
+  const Offset end = log_->log_end();
+  if (latest.end_offset <= end) {
+    const std::optional<Epoch> last_epoch = log_->epochs().epoch_of(end - 1);
+    if (log_->log_start() == end || last_epoch.value_or(latest.epoch) >= latest.epoch)
+      co_return Result<>{};
+    // The leader epoch checkpoint has no checksum, so the last batch must confirm it.
+    CO_TRY(co_await read_verified(end - 1, 1));
+  }
+  co_return co_await log_->truncate_fully_and_start_at(latest.end_offset);
 }
 
 runtime::Task<Result<bool>> MetadataLog::is_empty() {

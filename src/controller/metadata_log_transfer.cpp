@@ -51,7 +51,7 @@ runtime::Task<Result<>> MetadataLog::write_chunk(std::string part, std::uint64_t
 }
 
 /// The snapshot is durable under its name before the log that it stands for goes; a crash in
-/// between leaves a snapshot ahead of the log, which open() takes for what it is.
+/// between leaves the old log, which open() then discards.
 runtime::Task<Result<LoadedMetadata>> MetadataLog::install(raft::SnapshotId id) {
   const std::string target = path(log::snapshot_file_name(id));
   const std::string part = target + ".part";
