@@ -3,6 +3,7 @@
 
 #include <cairn/base/clamp.hpp>
 #include <cairn/base/log.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/config/remote_storage.hpp>
 #include <cairn/controller/controller.hpp>
 #include <cairn/metadata/acls.hpp>
@@ -217,6 +218,7 @@ Task<protocol::IncrementalAlterConfigsResponse> Controller::incremental_alter_co
 
 Task<protocol::UpdateFeaturesResponse> Controller::update_features(
     protocol::UpdateFeaturesRequest request, std::int16_t version) {
+  std::optional<std::int16_t> upgrade;
   auto decide = [&](const Image& image) {
     auto decided = metadata::update_features(image, core_->config, request, version,
                                              core_->node->kraft_version());
@@ -228,11 +230,23 @@ Task<protocol::UpdateFeaturesResponse> Controller::update_features(
           "Not every voter has reported its directory ID yet. All voters must be running to "
           "upgrade kraft.version.";
     } else if (decided.kraft_version) {
-      core_->kraft_upgrade = decided.kraft_version;
+      core_->kraft_upgrade = upgrade = decided.kraft_version;
     }
     return std::move(decided.decision);
   };
-  co_return co_await core_->perform(request, decide);
+  protocol::UpdateFeaturesResponse response = co_await core_->perform(request, decide);
+  if (!upgrade || response.error_code != ErrorCode::none) co_return response;
+  // The driver appends the new kraft.version after the records that perform() has waited for.
+  const raft::Node& node = required(core_->node);
+  while (node.kraft_version_below(node.high_watermark()) < *upgrade) {
+    const bool is_pending = core_->active() && !core_->stopping &&
+                            (core_->kraft_upgrade || node.kraft_version() >= *upgrade);
+    if (!is_pending || !co_await core_->progress.wait()) {
+      co_return error_response(request, Error{ErrorCode::not_controller,
+                                              "the upgrade of kraft.version was interrupted"});
+    }
+  }
+  co_return response;
 }
 
 Task<protocol::AlterUserScramCredentialsResponse> Controller::alter_user_scram_credentials(

@@ -111,7 +111,7 @@ runtime::Task<> Controller::Core::take_snapshot() {
 runtime::Task<Result<>> Controller::Core::clean_log() {
   snapshots.set_cleaning_due(false);
   const Result<Offset> start = co_await log.clean();
-  if (start) node->log_start_moved(*start);
+  node->log_start_moved(log.log_start());  // a cleaning that fails may have advanced it, too
   // What finds no room now is done after the next snapshot.
   if (!start && !runtime::is_no_space(start.error())) co_return std::unexpected(start.error());
   co_return Result<>{};
