@@ -82,11 +82,19 @@ class FolderStore final : public ObjectStore {
     co_return checked(co_await remove_uploads(std::move(path)));
   }
 
-  /// Writers that shared a partial file would mix their bytes.
-  runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId writer) override {
+  /// Writers that shared a partial file would mix their bytes. The check follows the write, so a
+  /// folder that is emptied after the check has no file to rename.
+  runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId writer,
+                                     IfMissing if_missing) override {
     CO_TRY(const std::string path, path_of(key));
     const std::string own = fmt::format(".{}{}", writer, partial_suffix);
     CO_TRY(co_await put_bytes(key + own, std::move(content)));
+    const auto status = co_await disk_.stat(path);
+    if (!status) co_return failure(status.error());
+    if (!status->exists && if_missing == IfMissing::fail) {
+      CO_TRY(co_await remove(key + own, 0));
+      co_return missing_object();
+    }
     CO_TRY(checked(co_await disk_.rename(path + own, path)));
     co_return checked(co_await disk_.sync_directory(runtime::parent_directory(path)));
   }

@@ -40,8 +40,9 @@ class NamingStore final : public ObjectStore {
   runtime::Task<Result<>> remove_unfinished(std::string folder) override {
     return store_->remove_unfinished(std::move(folder));
   }
-  runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId writer) override {
-    return store_->put_shared(std::move(key), std::move(content), writer);
+  runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId writer,
+                                     IfMissing if_missing) override {
+    return store_->put_shared(std::move(key), std::move(content), writer, if_missing);
   }
 
  private:

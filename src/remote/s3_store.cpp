@@ -129,8 +129,14 @@ class S3Store final : public ObjectStore {
   }
 
   /// Each PUT replaces the object whole.
-  runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId) override {
-    return put_bytes(std::move(key), std::move(content));
+  runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId,
+                                     IfMissing if_missing) override {
+    if (if_missing == IfMissing::fail) {
+      CO_TRY(const bool is_replaced, co_await replace_if_unchanged(key, content));
+      if (is_replaced) co_return Result<>();
+      CO_TRY(co_await get(key, std::nullopt));
+    }
+    co_return co_await put_bytes(std::move(key), std::move(content));
   }
 
  private:
@@ -148,6 +154,19 @@ class S3Store final : public ObjectStore {
   static Result<> ignoring_absence(const Result<runtime::HttpReply>& reply) {
     if (reply || runtime::is_not_found(reply.error())) return {};
     return std::unexpected(reply.error());
+  }
+
+  /// False if the object has changed or vanished, or if the store does not support If-Match.
+  runtime::Task<Result<bool>> replace_if_unchanged(std::string key, BytesView content) {
+    S3Call call{.method = "GET", .key = std::move(key)};
+    CO_TRY(const runtime::HttpReply present, co_await client_.send(call));
+    call.method = "PUT";
+    call.body = content;
+    if (const std::string_view etag = present.header("etag"); !etag.empty())
+      call.headers["if-match"] = etag;
+    const Result<runtime::HttpReply> reply = co_await client_.send(call);
+    if (reply || reply.error().cause != Cause::unspecified) co_return reply.has_value();
+    co_return std::unexpected(reply.error());
   }
 
   runtime::Task<Result<std::string>> begin_multipart(std::string key) {

@@ -105,7 +105,8 @@ runtime::Task<Result<Ownership>> StoreOwner::examine() {
   }
   const std::optional<tiering::OwnerMark> found = read ? std::optional(*read) : std::nullopt;
   const bool owns = tiering::owns_store(found, claimant_);
-  const bool is_lost = (found || owns) && !is_corrupt && tiering::is_mark_lost(found, claimant_);
+  const bool is_lost =
+      (found || owns) && !is_corrupt && found != mark_ && tiering::is_mark_lost(found, claimant_);
   if (std::exchange(claimant_.has_lost_mark, is_lost) && !is_lost) ++store_generation_;
   if (is_lost) {
     required(claimant_.self.site).mount.clear();  // the right folder may lie on another one
@@ -124,6 +125,10 @@ runtime::Task<Result<Ownership>> StoreOwner::examine() {
   if (read) claimant_.marked_claim = read->claim;
   co_await record_start();
   renewal_ = co_await renew(read.has_value());
+  if (read && !renewal_ && runtime::is_not_found(renewal_.error())) {
+    claimant_.has_lost_mark = true;
+    co_return lost_mark(key_, "");
+  }
   // A full store takes no first mark, and needs deletions.
   if (read || is_missing) co_return Ownership::own;
   CO_TRY(renewal_);
@@ -188,7 +193,8 @@ runtime::Task<Result<>> StoreOwner::renew(bool is_present) {
   if (is_present && renewed == mark_) co_return Result<>();
   is_settled_ = false;
   const Result<> written =
-      co_await store_.put_shared(key_, tiering::encode_owner_mark(renewed), claimant_.self.id);
+      co_await store_.put_shared(key_, tiering::encode_owner_mark(renewed), claimant_.self.id,
+                                 is_present ? IfMissing::fail : IfMissing::create);
   if (!written) co_return fail(ErrorCode::network_exception, written.error());
   if (renewed.claim > mark_.claim && is_present)
     logging::info("this cluster has taken over remote storage from {}", describe_owner(mark_));

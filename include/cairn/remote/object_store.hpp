@@ -52,6 +52,8 @@ struct ListedObject {
   std::string version = {};
 };
 
+enum class IfMissing : std::uint8_t { create, fail };
+
 /// No virtual function has a default, so a wrapper that fails to forward one does not compile.
 class ObjectStore {
  public:
@@ -86,7 +88,9 @@ class ObjectStore {
   virtual runtime::Task<Result<>> remove_unfinished(std::string folder) = 0;
 
   /// For a small object that several brokers may write at once. One of the writes wins whole.
-  virtual runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId writer) = 0;
+  /// IfMissing::fail gives Cause::not_found, so that no write reaches a store that was emptied.
+  virtual runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId writer,
+                                             IfMissing if_missing) = 0;
 
   runtime::Task<Result<>> put_bytes(std::string key, Bytes content);
 };

@@ -34,6 +34,9 @@ class Folder:
     def keys(self):
         return [path.name for path in self.link.resolve().rglob("*") if path.is_file()]
 
+    def mark(self):
+        return next(path for path in self.link.resolve().glob("cairn-owner-*") if path.suffix != ".partial").read_bytes()
+
 
 class Bucket:
     def __init__(self, s3):
@@ -47,6 +50,9 @@ class Bucket:
 
     def keys(self):
         return list(self.s3.objects)
+
+    def mark(self):
+        return next(self.s3.objects[key] for key in self.keys() if "cairn-owner-" in key)
 
 
 @pytest.fixture(params=["folder", "bucket"])
@@ -83,6 +89,8 @@ def test_work_waits_for_the_right_store_across_a_restart(store, cluster, node, c
 def test_a_claim_accepts_a_store_that_is_lost_for_good(store, cluster, cli):
     use_store(cluster, store.url)
     topic = TieredTopic(cluster, cli).fill(150)
+    # A broker that has never seen the mark takes an empty store for a new one.
+    wait_until(lambda: store.mark().count(b'"site"') == 3, "all brokers in the owner mark")
     store.empty()
     await_report(cluster, cli)
     topic.write(200)

@@ -1,86 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The stores on a simulated disk and with scripted HTTP responses.
-#include <deque>
-
-#include <fmt/format.h>
-#include <gmock/gmock.h>
-#include <gtest/gtest.h>
-
-#include <cairn/remote/object_store.hpp>
-
-#include "run_task.hpp"
-#include "simulation/world/world.hpp"
+#include "scripted_stores.hpp"
 
 namespace cairn::remote::object_store_test {
 namespace {
 
-using runtime::HttpReply;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Not;
-
-class ScriptedServer final : public runtime::HttpClient {
- public:
-  runtime::Task<Result<HttpReply>> send(const runtime::HttpCall& call) override {
-    urls.push_back(call.url);
-    ca_files.push_back(call.ca_file);
-    if (replies.empty()) co_return invalid("the script has ended");
-    Result<HttpReply> reply = std::move(replies.front());
-    replies.pop_front();
-    co_return reply;
-  }
-  void add(int status, std::string_view body) {
-    replies.emplace_back(HttpReply{.status = status, .body = to_bytes(body)});
-  }
-
-  std::deque<Result<HttpReply>> replies;
-  std::vector<std::string> urls, ca_files;
-};
-
-class Stores : public ::testing::Test {
- protected:
-  Stores() { EXPECT_TRUE(run(process.disk().create_directory("/data"))); }
-
-  template <class T>
-  Result<T> run(runtime::Task<Result<T>> task) {
-    return run_task(simulation, process, std::move(task));
-  }
-  std::unique_ptr<ObjectStore> bucket() const { return open_store({.location = s3}, seams); }
-  std::unique_ptr<ObjectStore> folder(std::string root) const {
-    return open_store({.location = config::FolderLocation{std::move(root)}}, seams);
-  }
-  /// "key:size" of each object, or the error.
-  std::vector<std::string> listed(ObjectStore& store, std::string name, std::string after = "") {
-    return texts_of(run(store.list_after(std::move(name), std::move(after))));
-  }
-  static std::vector<std::string> texts_of(const Result<std::vector<ListedObject>>& objects) {
-    if (!objects) return {objects.error().message()};
-    std::vector<std::string> texts;
-    for (const ListedObject& one : *objects)
-      texts.push_back(fmt::format("{}:{}", one.key, one.size));
-    return texts;
-  }
-  Error failure_to_get(std::string key) {
-    const Result<Bytes> content = run(bucket()->get(std::move(key), std::nullopt));
-    return content ? Error() : content.error();
-  }
-  void add_page(std::string_view key, std::string_view token) {
-    server.add(200, fmt::format("<ListBucketResult><Contents><Key>{}</Key><Size>7</Size></Contents>"
-                                "<IsTruncated>{}</IsTruncated><NextContinuationToken>{}"
-                                "</NextContinuationToken></ListBucketResult>",
-                                key, !token.empty(), token));
-  }
-
-  world::World simulation{1};
-  world::Process& process = simulation.start("node");
-  ScriptedServer server;
-  RemoteSeams seams{process.shard(), process.disk(), server};
-  config::S3Location s3{.bucket = "bucket",
-                        .endpoint = "https://store.invalid",
-                        .access_key_id = "id",
-                        .secret_access_key = "secret"};
-};
 
 TEST_F(Stores, a_folder_lists_only_its_complete_objects) {
   const auto store = folder("/data");
@@ -95,7 +23,8 @@ TEST_F(Stores, the_writers_of_a_shared_object_share_no_partial_file) {
   const auto store = folder("/data");
   std::array<std::optional<Result<>>, 3> results;
   for (std::size_t i = 0; i < results.size(); ++i) {
-    auto writing = store->put_shared("mark", Bytes(i + 1), BrokerId(static_cast<std::int32_t>(i)));
+    auto writing = store->put_shared("mark", Bytes(i + 1), BrokerId(static_cast<std::int32_t>(i)),
+                                     IfMissing::create);
     process.shard().tasks().spawn(keep_result(std::move(writing), results.at(i)));
   }
   ASSERT_TRUE(simulation.run_until([&] { return results[0] && results[1] && results[2]; }));
