@@ -62,17 +62,18 @@ class FolderStore final : public ObjectStore {
       (void)co_await remove_uploads(folder);
     const auto status = co_await disk_.stat(path);
     if (!status) co_return failure(status.error());
-    if (status->exists) co_return existing_object();
-    Result<> uploaded;
-    for (int attempt = 0; attempt < attempts; ++attempt) {
+    Result<> uploaded = existing_object();
+    for (int attempt = 0; attempt < attempts && !status->exists; ++attempt) {
       uploaded = co_await upload(path, content);
       // Another process may have taken the partial file for a leftover.
       if (uploaded || !runtime::is_not_found(uploaded.error()) || MUTANT("FLD5")) break;
     }
-    if (!uploaded && runtime::is_already_there(uploaded.error())) co_return existing_object();
     if (code_of(uploaded) == ErrorCode::request_timed_out) co_return uploaded;  // cancelled
-    CO_TRY(checked(uploaded));
-    co_return co_await sync_parents(path);
+    if (!uploaded && !runtime::is_already_there(uploaded.error())) co_return checked(uploaded);
+    // The call that has created an existing object may have failed before this flush.
+    CO_TRY(co_await sync_parents(path));
+    if (!uploaded) co_return existing_object();
+    co_return uploaded;
   }
 
   runtime::Task<Result<>> remove_unfinished(std::string folder) override {
@@ -233,16 +234,13 @@ class FolderStore final : public ObjectStore {
     const auto entries = co_await disk_.list(folder);
     if (!entries && runtime::is_not_found(entries.error())) co_return Result<>();
     CO_TRY(entries);
-    bool has_removed = false;
     for (const runtime::DirectoryEntry& entry : *entries) {
       const std::string& name = entry.name;
       if (!name.starts_with(upload_prefix) || !name.ends_with(partial_suffix)) continue;
       if (own_uploads_.contains(name)) continue;
       const Result<> removed = co_await disk_.remove(fmt::format("{}/{}", folder, name));
       if (!removed && !runtime::is_not_found(removed.error())) co_return removed;
-      has_removed = true;
     }
-    if (!has_removed) co_return Result<>();
     co_return co_await disk_.sync_directory(folder);
   }
 
