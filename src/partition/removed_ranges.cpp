@@ -82,14 +82,29 @@ Task<RepairAttempt::Comparison> RepairAttempt::compare(storage::RemovedRange ran
   co_return Comparison{next_removal_step(others), std::move(reason)};
 }
 
+/// Where the other log starts within [from, end), by bisection; `end` if it does not reach that.
+Task<Result<Offset>> RepairAttempt::first_served(Source& source, Offset from, Offset end) {
+  for (Offset probe = end - 1; from < end; probe = from + (end - from) / 2) {
+    const Result<Bytes> fetched = co_await fetch(source, probe);
+    if (code_of(fetched) == ErrorCode::offset_out_of_range) {
+      from = probe + 1;
+    } else {
+      CO_TRY(fetched);
+      end = probe;
+    }
+  }
+  co_return end;
+}
+
 Task<Holding> RepairAttempt::holding_of(Source& source, storage::RemovedRange range) {
   Offset offset = std::max(range.first, log_.log_start());
   if (offset >= log_.log_end()) co_return Holding::nothing_more;  // it is fetched again anyway
   while (offset < range.next) {
     const Result<Bytes> fetched = co_await fetch(source, offset);
     if (code_of(fetched) == ErrorCode::offset_out_of_range) {
-      if (offset == range.next - 1) break;
-      offset = range.next - 1;  // its log may start inside the range
+      const Result<Offset> start = co_await first_served(source, offset + 1, range.next);
+      if (!start) co_return holding_after(start.error().code);
+      offset = *start;
       continue;
     }
     if (!fetched) co_return holding_after(fetched.error().code);

@@ -62,6 +62,7 @@ class RepairAttempt {
   // removed_ranges.cpp
   runtime::Task<Comparison> compare(storage::RemovedRange range);
   runtime::Task<Holding> holding_of(Source& source, storage::RemovedRange range);
+  runtime::Task<Result<Offset>> first_served(Source& source, Offset from, Offset end);
 
   runtime::Shard& shard_;
   Partition& partition_;

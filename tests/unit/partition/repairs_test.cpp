@@ -3,88 +3,46 @@
 #include <set>
 
 #include <cairn/partition/repairs.hpp>
-#include <cairn/protocol/messages/fetch.hpp>
-#include <cairn/transport/peer.hpp>
 
 #include "../storage/corruption_stage.hpp"
+#include "scripted_broker.hpp"
 
 namespace cairn::partition::repairs_test {
 
 using namespace std::chrono_literals;
-using runtime::Task;
 using storage::testing::CorruptibleLog;
 
 /// Serves one batch of a CorruptibleLog for each Fetch.
-struct OtherReplica {
-  protocol::FetchResponse fetch(const protocol::FetchRequest& request) {
+struct OtherReplica : testing::ScriptedBroker {
+  protocol::FetchResponse fetch(const protocol::FetchRequest& request) override {
     ++fetches;
     EXPECT_EQ(request.replica_id, debugging_replica_id);
     auto number = static_cast<int>(request.topics.at(0).partitions.at(0).fetch_offset / 2);
     while (missing.contains(number)) ++number;
     protocol::FetchResponse response;
+    if (omits_partition) return response;
     auto& served = response.responses.emplace_back().partitions.emplace_back();
-    if (corrupt.contains(number)) {
+    if (error != ErrorCode::none) {
+      served.error_code = error;
+    } else if (corrupt.contains(number)) {
       served.error_code = ErrorCode::kafka_storage_error;
     } else if (number < begin || number > end) {
       served.error_code = ErrorCode::offset_out_of_range;
     } else if (number == end) {
       served.records.emplace();
     } else {
-      served.records = protocol::Records::owning(CorruptibleLog::batch(number, fill));
+      const char value = different.contains(number) ? 'x' : fill;
+      served.records = protocol::Records::owning(CorruptibleLog::batch(number, value));
     }
     return response;
   }
 
-  Bytes respond(BytesView frame) {
-    protocol::Reader reader(frame);
-    const auto header = protocol::read_request_header(reader).value();
-    const std::int16_t version = header.request_api_version;
-    const auto key = static_cast<protocol::ApiKey>(header.request_api_key);
-    Bytes reply(4);
-    store_big_endian<std::int32_t>(reply.data(), header.correlation_id);
-    if (key == protocol::FetchRequest::api_key) {
-      reply.push_back(std::byte{0});  // no tagged fields
-      const BytesView body = reader.rest();
-      append(reply,
-             protocol::encode(
-                 fetch(protocol::decode<protocol::FetchRequest>(body, version).value()), version));
-    } else {
-      protocol::ApiVersionsResponse versions;
-      versions.api_keys.push_back({.api_key = 1, .min_version = 4, .max_version = 18});
-      append(reply, protocol::encode(versions, version));
-    }
-    return reply;
-  }
-
-  Task<> serve(runtime::Network& network, runtime::Endpoint at) {
-    const auto listener = co_await network.listen(std::move(at));
-    for (;;) {
-      const auto stream = co_await listener.value()->accept();
-      if (!stream) co_return;
-      co_await serve_connection(**stream);
-    }
-  }
-
-  Task<> serve_connection(runtime::Stream& stream) {
-    transport::FrameBuffer frames(std::size_t{1} << 20);
-    for (;;) {
-      const auto got = co_await stream.read_some(frames.space());
-      if (!got || *got == 0) co_return;
-      frames.filled(*got);
-      while (const auto frame = frames.next().value()) {
-        const Bytes reply = respond(frame->bytes);
-        Bytes length(4);
-        store_big_endian<std::int32_t>(length.data(), static_cast<std::int32_t>(reply.size()));
-        const BytesView parts[] = {length, reply};
-        if (!co_await stream.write(parts)) co_return;
-      }
-    }
-  }
-
-  std::set<int> corrupt, missing;  // numbers of batches
-  int begin = 0;                   // the first batch of its log
-  int end = 12;                    // the number of batches in its log
+  std::set<int> corrupt, missing, different;  // numbers of batches
+  int begin = 0;                              // the first batch of its log
+  int end = 12;                               // the number of batches in its log
   char fill = 'v';
+  ErrorCode error = ErrorCode::none;  // of every fetch
+  bool omits_partition = false;
   int fetches = 0;
 };
 
@@ -115,10 +73,8 @@ class RepairsTest : public ::testing::Test, protected OtherReplicas, protected C
       repairs->submit(partition);
     };
     for (const auto& [host, replica] : {std::pair("b2", &leader), std::pair("b3", &follower)}) {
-      world::Process& process = stage.world().start(host);
-      process.shard().tasks().spawn(replica->serve(process.network(), {host, 9092}));
+      replica->start(stage.world(), host);
     }
-    stage.world().run_for(10ms);
     assign(std::move(replicas));
   }
   void assign(std::vector<BrokerId> replicas) {
@@ -135,6 +91,7 @@ class RepairsTest : public ::testing::Test, protected OtherReplicas, protected C
     state.replicas = state.isr = std::move(replicas);
     if (is_only_in_sync) state.isr = {BrokerId(1)};
     state.leader = BrokerId(is_only_in_sync ? 1 : 2);
+    state.leader_epoch = Epoch(5);
     auto topic = std::make_shared<metadata::Topic>();
     topic->partitions.set(PartitionIndex(0), state);
     image->topics.set(partition->topic_id(), topic);
@@ -347,6 +304,107 @@ TEST_F(RepairsTest, clients_get_a_retriable_error_unless_the_replica_is_the_only
                                          .isr = {self}})));
   EXPECT_EQ(read_error_for_client(*partition, corrupt).code, ErrorCode::kafka_storage_error);
   EXPECT_EQ(missing_offsets_for_client(*partition), storage::MissingOffsets::fail);
+}
+
+TEST_F(RepairsTest, finishes_a_patch_after_a_response_without_the_partition) {
+  fill();
+  start();
+  leader.omits_partition = follower.omits_partition = true;
+  flip(5);
+  scrub_and_wait();
+  EXPECT_EQ(metric("cairn_log_corrupt_replicas"), 1);
+  leader.omits_partition = false;
+  stage.world().run_for(30s);
+  EXPECT_EQ(served(), batches(0, 12));
+  EXPECT_TRUE(rebuilt_from.empty());
+}
+
+TEST_F(RepairsTest, keeps_a_lost_segment_open_while_an_in_sync_replica_cannot_read_its_end) {
+  stage.options.cleaning.compact = true;
+  fill();
+  restart_with(file_of(4), {});
+  start();
+  leader.begin = follower.begin = 6;
+  follower.corrupt = leader.corrupt = {7};
+  repairs->submit(partition);
+  scrub_and_wait();
+  EXPECT_TRUE(log().damage().has_lost_segment());
+  EXPECT_TRUE(rebuilt_from.empty());
+  leader.corrupt.clear();
+  stage.world().run_for(30s);
+  EXPECT_EQ(rebuilt_from, std::vector{Offset(0)});
+}
+
+/// `cairn log repair` has left a marker for the batches 2 to 7. A batch that another replica has
+/// with the same bytes stands for a transaction marker, which that command keeps.
+class RemovedRangeTest : public RepairsTest {
+ protected:
+  void SetUp() override {
+    fill();
+    start();
+    partition->follow(BrokerId(2), Epoch(5));
+    log().damage().removed().ranges.insert({Offset(4), Offset(16)});
+  }
+  void compare() {
+    repairs->submit(partition);
+    stage.world().run_for(1s);
+  }
+  bool is_forgotten() { return log().damage().removed().ranges.empty(); }
+};
+
+TEST_F(RemovedRangeTest, is_forgotten_if_the_other_logs_begin_or_end_without_its_records) {
+  leader.begin = 8;
+  follower.end = 4;
+  compare();
+  EXPECT_TRUE(is_forgotten());
+  EXPECT_TRUE(rebuilt_from.empty());
+}
+
+TEST_F(RemovedRangeTest, is_forgotten_if_a_log_that_begins_inside_has_the_same_batches) {
+  leader.begin = 4;
+  follower.begin = 7;
+  compare();
+  EXPECT_TRUE(is_forgotten());
+  EXPECT_TRUE(rebuilt_from.empty());
+}
+
+TEST_F(RemovedRangeTest, is_rebuilt_if_a_log_that_begins_inside_has_more_before_its_last_batch) {
+  leader.begin = follower.begin = 4;
+  leader.different = follower.different = {4};
+  compare();
+  EXPECT_EQ(rebuilt_from, std::vector{Offset(4)});
+}
+
+TEST_F(RemovedRangeTest, is_rebuilt_if_the_leader_has_moved_it_to_remote_storage) {
+  leader.error = ErrorCode::offset_moved_to_tiered_storage;
+  compare();
+  EXPECT_EQ(rebuilt_from, std::vector{Offset(4)});
+}
+
+TEST_F(RemovedRangeTest, stays_while_an_in_sync_replica_gives_no_evidence) {
+  follower.error = ErrorCode::not_leader_or_follower;
+  compare();
+  EXPECT_FALSE(is_forgotten());
+  EXPECT_FALSE(log().damage().removed().unavailable_in) << "the replica must not join the ISR";
+  follower.error = ErrorCode::corrupt_message;
+  compare();
+  EXPECT_FALSE(is_forgotten());
+  EXPECT_EQ(log().damage().removed().unavailable_in, Epoch(5));
+  EXPECT_TRUE(rebuilt_from.empty());
+}
+
+TEST_F(RemovedRangeTest, stays_if_the_leader_has_changed_or_its_marker_cannot_be_deleted) {
+  partition->follow(BrokerId(3), Epoch(6));
+  compare();
+  EXPECT_FALSE(is_forgotten());
+  partition->follow(BrokerId(2), Epoch(5));
+  auto& fails = stage.machine().faults().fails;
+  fails = [](std::string_view, const std::string& path) { return path.ends_with(".removed"); };
+  compare();
+  EXPECT_FALSE(is_forgotten());
+  fails = nullptr;
+  compare();
+  EXPECT_TRUE(is_forgotten());
 }
 
 }  // namespace cairn::partition::repairs_test
