@@ -3,6 +3,7 @@
 #include <cairn/remote/remote_tier.hpp>
 
 #include "../unit/metadata/cluster.hpp"
+#include "../unit/remote/memory_topic.hpp"
 #include "../unit/storage/stage.hpp"
 #include "sim_bucket.hpp"
 
@@ -12,29 +13,6 @@ namespace {
 using runtime::HttpCall;
 using runtime::HttpReply;
 using runtime::Task;
-
-class MemoryTopic final : public remote::MetadataTopic {
- public:
-  Task<> create() override { co_return; }
-  Task<Result<Offset>> append(TopicId, PartitionIndex, Bytes batch) override {
-    const Offset base = end_;
-    store_big_endian(batch.data(), base.value());
-    end_ = record::BatchView::trusted(batch).next_offset();
-    batches_[base] = std::move(batch);
-    co_return base;
-  }
-  Task<Result<remote::MetadataSlice>> read(TopicId, PartitionIndex, Offset from) override {
-    const Bytes batch = batches_.contains(from) ? batches_[from] : Bytes();
-    co_return remote::MetadataSlice{protocol::Records::owning(batch), end_};
-  }
-  Task<Result<Offset>> log_start(PartitionIndex) override { co_return Offset(0); }
-  Task<Result<Offset>> committed_end(PartitionIndex) override { co_return end_; }
-  Offset end() const { return end_; }
-
- private:
-  std::map<Offset, Bytes> batches_;
-  Offset end_{0};
-};
 
 /// Responds with an error to the next requests whose method and URL contain a text.
 class Interceptor final : public runtime::HttpClient {
@@ -122,7 +100,7 @@ class RemoteTierTest : public ::testing::Test {
   tiering::PartitionKey key;
   SimBucket bucket{stage.world()};
   Interceptor http{bucket.client(stage.process().clock())};
-  MemoryTopic topic;
+  remote::testing::MemoryTopic topic;
   remote::RemoteSeams seams{stage.process().shard(), stage.process().disk(), http, {}, 1'000};
   config::RemoteStorageConfig config{.location = config::S3Location{.bucket = "bucket",
                                                                     .endpoint = "http://store:9000",

@@ -64,6 +64,9 @@ class TableStage {
     return appended ? appended->first_offset.value() : -1;
   }
 
+  /// Before start(): the partitions replicate. `controller` must outlive the stage.
+  void connect(ControllerChannel& controller) { controller_ = &controller; }
+
   PartitionTable& table() { return *table_; }
   metadata::testing::Cluster& metadata() { return metadata_; }
   const config::ServerConfig& config() const { return metadata_.server; }
@@ -76,6 +79,7 @@ class TableStage {
     ASSERT_TRUE(stage().run(directories_->lock()));
     ASSERT_TRUE(stage().run(directories_->format("cluster", BrokerId(1))));
     table_ = std::make_unique<PartitionTable>(shard(), *directories_, metadata_.server);
+    if (controller_ != nullptr) table_->connect(stage().process().network(), *controller_);
     ASSERT_TRUE(stage().run(table_->load(image())));
   }
   std::shared_ptr<const metadata::Image> image() const {
@@ -90,6 +94,7 @@ class TableStage {
   metadata::testing::Cluster metadata_{2};
   storage::testing::Directories directories_;
   std::unique_ptr<PartitionTable> table_;
+  ControllerChannel* controller_ = nullptr;
 };
 
 }  // namespace cairn::partition::testing
