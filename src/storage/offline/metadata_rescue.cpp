@@ -24,8 +24,9 @@ constexpr std::int32_t quorum_epochs_ahead = 1'000'000;
 constexpr std::int16_t kraft_version = 1;  // the voter set is stored in the log
 
 /// Adds what the log's leader epochs show. They are absent if it was never written to.
-Task<> read_epochs_of(runtime::Disk& disk, std::string directory,
-                      metadata::PartitionOnDisk& partition, std::vector<std::string>& lines) {
+Task<Result<>> read_epochs_of(runtime::Disk& disk, std::string directory,
+                              metadata::PartitionOnDisk& partition,
+                              std::vector<std::string>& lines) {
   const std::string name = directory + "/" + std::string(log::file_names::leader_epochs);
   const auto file = co_await runtime::read_file(disk, name);
   const auto epochs = file ? log::decode_epoch_checkpoint(*file)
@@ -36,18 +37,18 @@ Task<> read_epochs_of(runtime::Disk& disk, std::string directory,
         "name it with --tiered",
         name));
   }
-  if (!epochs || epochs->empty()) co_return;
+  if (!epochs || epochs->empty()) co_return Result<>();
   partition.last_epoch = epochs->back().epoch;
-  const auto entries = co_await disk.list(directory);
-  if (!entries) co_return;
+  CO_TRY(const auto entries, co_await disk.list(directory));
   Offset first_segment(INT64_MAX);
-  for (const runtime::DirectoryEntry& entry : *entries) {
+  for (const runtime::DirectoryEntry& entry : entries) {
     const auto parsed = log::parse_file_name(entry.name);
     if (parsed && parsed->kind == log::FileKind::segment && parsed->state == log::FileState::live)
       first_segment = std::min(first_segment, parsed->offset);
   }
   partition.has_earlier_records =
       first_segment != Offset(INT64_MAX) && epochs->front().start_offset < first_segment;
+  co_return Result<>();
 }
 
 raft::Voter only_voter(const RescuedDirectory& at, const SalvagedMetadata& salvaged,
@@ -114,7 +115,7 @@ Task<Result<std::vector<metadata::PartitionOnDisk>>> find_partitions(
         continue;
       }
       found.push_back({name->partition, *id, directory.meta.directory_id.value_or(DirectoryId{})});
-      co_await read_epochs_of(environment.disk, path, found.back(), lines);
+      CO_TRY(co_await read_epochs_of(environment.disk, path, found.back(), lines));
     }
   }
   co_return found;

@@ -25,7 +25,7 @@ class Salvager {
   void take(const record::BatchView& batch, Offset next) {
     const auto decoded = metadata::decode_batch(batch);
     if (!decoded) {
-      found_.damaged_places++;
+      note_damage();
       return;
     }
     for (const raft::ControlRecord& control : decoded->control) {
@@ -33,6 +33,7 @@ class Salvager {
     }
     for (const metadata::Record& record : decoded->records) take(record);
     found_.end = std::max(found_.end, next);
+    is_in_damage_ = false;
     note_epoch(batch.leader_epoch());
     image_.timestamp = std::max(image_.timestamp, batch.max_timestamp());
   }
@@ -44,13 +45,23 @@ class Salvager {
     if (read.voters) found_.voters = *read.voters;
     found_.end = id.end_offset;
     found_.epoch = id.epoch;
+    is_in_damage_ = false;
   }
-  void note_damage() { found_.damaged_places++; }
+  /// The lost records may have ended the open transaction, so a later abort is no proof against it.
+  void note_damage() {
+    found_.damaged_places++;
+    is_in_damage_ = true;
+    before_.reset();
+  }
+  /// A lost segment, or a lost end of one, leaves no corrupt bytes.
+  void begin_segment(Offset base) {
+    if (base > found_.end && !is_in_damage_) note_damage();
+  }
   /// No checksum covers a batch's epoch: an implausible one is treated as corrupt.
   void note_epoch(Epoch epoch) {
     constexpr std::int32_t far_off = 100'000'000;
-    if (epoch.value() - found_.epoch.value() < far_off)
-      found_.epoch = std::max(found_.epoch, epoch);
+    if (epoch > found_.epoch && epoch.value() - found_.epoch.value() < far_off)
+      found_.epoch = epoch;
   }
   Offset end() const { return found_.end; }
 
@@ -77,6 +88,7 @@ class Salvager {
   SalvagedMetadata found_;
   metadata::Image image_;
   std::optional<metadata::Image> before_;  // the image before the open transaction
+  bool is_in_damage_ = false;              // nothing was salvaged since the last corrupt region
 };
 
 bool is_unwritten(BytesView bytes) {
@@ -86,6 +98,7 @@ bool is_unwritten(BytesView bytes) {
 /// A segment from its base offset on.
 void take_segment(BytesView file, Offset base, Salvager& salvager) {
   constexpr auto no_fault = log::ScanFault::none;
+  salvager.begin_segment(base);
   const Offset known = salvager.end();
   Offset next = base;
   for (bool after_damage = false; !file.empty();) {
