@@ -100,6 +100,8 @@ void PartitionCheck::sort_names() {
     } else if (file->state != FileState::live) {
       say(name, Severity::note, "is left over from an interrupted deletion or compaction");
       if (file->state == FileState::deleted) let_go.insert(file->offset);
+      // The checkpoint is written after the first swap, which may have left gaps already.
+      if (file->state == FileState::swap) state.compacted = true;
     } else if (file->kind == FileKind::segment) {
       bases.push_back(file->offset);
     } else if (file->kind == FileKind::producer_snapshot) {
@@ -167,6 +169,9 @@ runtime::Task<> PartitionCheck::check_producers() {
 }
 
 runtime::Task<> PartitionCheck::check_segments() {
+  state.compacted |= checkpointed.cleaned;
+  state.flushed = checkpointed.flushed;
+  state.known_end = std::max(checkpointed.end, snapshots.empty() ? Offset(0) : snapshots.back());
   for (std::size_t i = 0; i < bases.size(); ++i) {
     const Offset base = bases[i];
     if (i > 0 && base < state.next_offset) {
@@ -186,7 +191,8 @@ runtime::Task<> PartitionCheck::check_segments() {
                         .epoch = state.epoch});
       }
     }
-    SegmentCheck segment(environment, report, state, base, i + 1 == bases.size());
+    const Offset next_base = i + 1 < bases.size() ? bases[i + 1] : no_offset;
+    SegmentCheck segment(environment, report, state, base, next_base);
     co_await segment.run(names);
     report.log_end = state.next_offset;
   }
@@ -223,7 +229,7 @@ void PartitionCheck::check_start() {
 /// Only a log that was never compacted has none. One that its segment could not have filled is
 /// compaction's, too.
 void PartitionCheck::judge_gaps() {
-  if (state.compacted || checkpointed.cleaned) return;
+  if (state.compacted) return;
   for (const Loss& gap : gaps) {
     if (!log::reaches(gap.segment, gap.next - 1)) continue;
     report.findings.push_back(

@@ -22,6 +22,7 @@ struct Checkpointed {
   bool cleaned = false;             // by the cleaner, so that holes are no sign of a loss
   Offset end{0};                    // what was flushed or committed once
   std::optional<Offset> log_start;  // below the first segment if the log is tiered
+  Offset flushed{0};                // the recovery point
   Offset journal_end{0};            // after a power loss, a replay extends the log to this offset
 };
 
@@ -34,6 +35,7 @@ class Checkpoints {
       for (const auto& [partition, offset] : co_await entries_of(disk, directory, kind)) {
         Checkpointed& checkpointed = of_[log::directory_name(partition)];
         checkpointed.end = std::max(checkpointed.end, offset);
+        if (kind == log::Checkpoint::recovery_point) checkpointed.flushed = offset;
       }
     }
     for (const auto& entry : co_await entries_of(disk, directory, log::Checkpoint::clean_point)) {

@@ -6,6 +6,7 @@
 #include <cairn/record/record.hpp>
 
 #include "log/segment_walk.hpp"
+#include "recovery/recovery_checks.hpp"
 
 namespace cairn::storage {
 
@@ -89,21 +90,58 @@ runtime::Task<Result<std::uint64_t>> SegmentCheck::walk_from(std::shared_ptr<run
   log::SegmentScan scan(base_, state_.next_offset, state_.epoch);
   SegmentWalk walk(environment_, file, base_, position, size);
   walk.check_with(scan);
+  const auto find_next = [&](std::uint64_t from) {
+    const ScanFrom before{base_, state_.next_offset, state_.epoch};
+    return find_sound_batch(environment_, file, from, size, before);
+  };
   bool more = true;
   while (more) {
     while (const auto batch = walk.next()) {
+      const bool follows_gap = batch->base_offset() > state_.next_offset;
+      if (follows_gap || batch->leader_epoch() > state_.epoch) {
+        std::uint64_t next = walk.position();
+        CO_TRY(const bool is_corrupt, co_await is_out_of_place(file, *batch, next));
+        // After compaction, the gap may be real and the successor's offset too low.
+        if (is_corrupt && follows_gap && state_.compacted && next < size) {
+          CO_TRY(next, co_await find_next(next + 1));
+        }
+        if (is_corrupt) {
+          note_loss(walk.batch_position(), next, size, log::ScanFault::misplaced);
+          co_return next;
+        }
+      }
       check_batch(*batch, walk.batch_position());
       state_.next_offset = batch->next_offset();
+      state_.epoch = scan.epoch();
     }
     CO_TRY(more, co_await walk.fill());
   }
-  state_.epoch = scan.epoch();
   if (walk.position() == size) co_return size;
-  const ScanFrom before{base_, state_.next_offset, state_.epoch};
-  CO_TRY(const std::uint64_t next,
-         co_await find_sound_batch(environment_, file, walk.position(), size, before));
+  CO_TRY(const std::uint64_t next, co_await find_next(walk.position()));
   note_loss(walk.position(), next, size, scan.fault());
   co_return next;
+}
+
+/// No checksum covers the base offset and the leader epoch. If a raised one were accepted, the
+/// valid batches after it would count as corrupt. `end`: the batch's end position.
+runtime::Task<Result<bool>> SegmentCheck::is_out_of_place(std::shared_ptr<runtime::File> file,
+                                                          record::BatchView batch,
+                                                          std::uint64_t end) {
+  ScannedBatch scanned{batch, end, state_.next_offset, state_.epoch, next_base_};
+  // The log's last batch is contradicted only by a log end offset that leaves no room for a gap.
+  const Offset end_without_gap = state_.next_offset + batch.last_offset_delta() + 1;
+  if (last_ && !state_.compacted && !behind_loss_ && state_.known_end == end_without_gap)
+    scanned.next_segment = end_without_gap;
+  if (!last_ && end == state_.size) {
+    std::string name = report_.directory + "/" + log::file_name(next_base_, FileKind::segment);
+    CO_TRY(file, co_await environment_.disk.open(std::move(name), runtime::OpenMode::read));
+    scanned.end = 0;
+  }
+  OpenLog request;
+  request.recovery_point = state_.flushed;
+  request.clean_point = Offset(0);  // the topic may be compacted, so a gap alone proves nothing
+  const log::EpochCache epochs = state_.epochs.value_or(log::EpochCache());
+  co_return co_await is_misplaced(request, epochs, *file, scanned);
 }
 
 void SegmentCheck::note_loss(std::uint64_t from, std::uint64_t to, std::uint64_t size,
@@ -114,6 +152,10 @@ void SegmentCheck::note_loss(std::uint64_t from, std::uint64_t to, std::uint64_t
     return note(FileKind::segment, what, from);
   }
   damage(FileKind::segment, what, from, state_.next_offset);
+  if (behind_loss_) {
+    report_.losses.back().to = to;
+    return;
+  }
   report_.losses.push_back({.segment = base_,
                             .from = from,
                             .to = to,

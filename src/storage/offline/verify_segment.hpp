@@ -30,13 +30,21 @@ struct VerifyState {
   Offset last_empty = no_offset;
   std::optional<log::EpochCache> epochs = {};  // of the checkpoint, if it reads
   bool epochs_wrong = false;                   // said already
+  Offset flushed{0};                           // the recovery point
+  Offset known_end{0};                         // by the checkpoints and producer snapshots
 };
 
 class SegmentCheck {
  public:
+  /// `next_base`: of the following segment, or no_offset.
   SegmentCheck(Environment& environment, PartitionFindings& report, VerifyState& state, Offset base,
-               bool last)
-      : environment_(environment), report_(report), state_(state), base_(base), last_(last) {}
+               Offset next_base)
+      : environment_(environment),
+        report_(report),
+        state_(state),
+        base_(base),
+        next_base_(next_base),
+        last_(next_base == no_offset) {}
 
   /// `names`: of all files of the directory.
   runtime::Task<> run(std::set<std::string> names);
@@ -47,6 +55,8 @@ class SegmentCheck {
   runtime::Task<Result<>> walk();
   runtime::Task<Result<std::uint64_t>> walk_from(std::shared_ptr<runtime::File> file,
                                                  std::uint64_t position, std::uint64_t size);
+  runtime::Task<Result<bool>> is_out_of_place(std::shared_ptr<runtime::File> file,
+                                              record::BatchView batch, std::uint64_t end);
   void note_loss(std::uint64_t from, std::uint64_t to, std::uint64_t size, log::ScanFault fault);
   void check_batch(const record::BatchView& batch, std::uint64_t position);
   void check_offset_index(const record::BatchView& batch, std::uint64_t position);
@@ -62,7 +72,7 @@ class SegmentCheck {
   Environment& environment_;
   PartitionFindings& report_;
   VerifyState& state_;
-  const Offset base_;
+  const Offset base_, next_base_;
   const bool last_;
   std::optional<log::OffsetIndex> offsets_;
   std::optional<log::TimeIndex> times_;
