@@ -136,6 +136,7 @@ runtime::Task<Result<CleaningReport>> CleaningRun::run(log::CleaningRange range)
   for (const auto& segment : log_->files().segments()) {
     if (segment->base_offset < range.first_uncleanable) segments_.push_back(segment);
   }
+  end_ = range.first_uncleanable;
   report_.from = report_.to = range.first_dirty;
   Result<> done = check_unchanged();
   if (done && range.first_dirty < range.first_uncleanable) {
@@ -187,9 +188,18 @@ std::unexpected<Error> CleaningRun::stopped(const Segment& segment, std::uint64_
   return std::unexpected(error);
 }
 
-std::unexpected<Error> CleaningRun::ended_early(const Segment& segment, const SegmentWalk& walk) {
-  return stopped(segment, walk.position(), walk.next_offset(),
-                 {ErrorCode::corrupt_message, damaged_reason});
+/// No checksum covers a base offset, and only the next segment contradicts a raised one in the last
+/// batch. That batch's records would replace the later records of their keys.
+Result<> CleaningRun::check_end(const Segment& segment, const SegmentWalk& walk) {
+  if (walk.position() != segment.size) {
+    return stopped(segment, walk.position(), walk.next_offset(),
+                   {ErrorCode::corrupt_message, damaged_reason});
+  }
+  const auto next = std::ranges::upper_bound(segments_, segment.base_offset, {},
+                                             [](const auto& one) { return one->base_offset; });
+  if (walk.next_offset() <= (next == segments_.end() ? end_ : (*next)->base_offset)) return {};
+  return stopped(segment, walk.batch_position(), walk.batch_offset(),
+                 {ErrorCode::corrupt_message, "a batch overlaps the next segment"});
 }
 
 runtime::Task<Result<>> CleaningRun::record_corruption() {
@@ -284,7 +294,7 @@ runtime::Task<Result<bool>> CleaningRun::collect_segment(std::shared_ptr<Segment
     CO_TRY(co_await breathe(walk.position() - from));
     CO_TRY(more, co_await walk.fill());
   }
-  if (walk.position() != segment->size) co_return ended_early(*segment, walk);
+  CO_TRY(check_end(*segment, walk));
   co_return true;
 }
 
@@ -438,8 +448,7 @@ runtime::Task<Result<>> CleaningRun::copy_segment(std::shared_ptr<Segment> segme
       CO_TRY(more, co_await walk.fill());
     }
   }
-  if (walk.position() != segment->size) co_return ended_early(*segment, walk);
-  co_return Result<>();
+  co_return check_end(*segment, walk);
 }
 
 /// As of where the cleaning ends, and not later: what comes behind may yet be cut off.

@@ -55,7 +55,7 @@ class CleaningRun {
 
   std::unexpected<Error> stopped(const Segment& segment, std::uint64_t position, Offset offset,
                                  const Error& error);
-  std::unexpected<Error> ended_early(const Segment& segment, const SegmentWalk& walk);
+  Result<> check_end(const Segment& segment, const SegmentWalk& walk);
   runtime::Task<Result<>> record_corruption();
 
   /// Still the log that the run began with.
@@ -72,6 +72,7 @@ class CleaningRun {
   const std::uint32_t patches_;
   std::optional<Offset> unreadable_;  // the base offset of the segment that stopped the run
   Segments segments_;                 // those that may be cleaned
+  Offset end_;                        // the base offset of the segment after them
   std::unique_ptr<log::OffsetMap> map_;
   log::CleanedTransactions transactions_;
   std::uint64_t copy_budget_ = 0;  // bytes that the present copy may still write

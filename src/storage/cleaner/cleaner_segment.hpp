@@ -28,7 +28,6 @@ class CleanedSegment {
   std::string path(log::FileKind kind, log::FileState state) const {
     return segment_->path(directory_, kind, state);
   }
-  std::uint64_t size() const { return segment_->size + buffer_.size(); }
   /// To be installed in the log after its files have their names.
   std::shared_ptr<Segment> segment() const { return segment_; }
 
