@@ -40,9 +40,6 @@ class LogMove {
   runtime::Task<Result<>> take_over(Names names,
                                     std::function<runtime::Task<Result<>>()> before_names);
 
-  const std::shared_ptr<PartitionLog>& log() const { return log_; }
-  const std::shared_ptr<PartitionLog>& copy() const { return copy_; }
-
  private:
   bool caught_up() const { return copy_->log_end() == log_->log_end(); }
   runtime::Task<Result<>> copy_some();
