@@ -20,7 +20,7 @@ class ScriptedBroker {
 
   void start(world::World& world, const std::string& host) {
     world::Process& process = world.start(host);
-    process.shard().tasks().spawn(serve(process.network(), {host, port}));
+    process.shard().tasks().spawn(serve(process, {host, port}));
     world.run_for(std::chrono::milliseconds(5));
   }
 
@@ -58,19 +58,19 @@ class ScriptedBroker {
     return reply;
   }
 
-  runtime::Task<> serve(runtime::Network& network, runtime::Endpoint at) {
-    const auto listener = co_await network.listen(std::move(at));
+  runtime::Task<> serve(world::Process& process, runtime::Endpoint at) {
+    const auto listener = co_await process.network().listen(std::move(at));
     for (;;) {
-      const auto stream = co_await listener.value()->accept();
+      auto stream = co_await listener.value()->accept();
       if (!stream) co_return;
-      co_await serve_connection(**stream);
+      process.shard().tasks().spawn(serve_connection(*std::move(stream)));
     }
   }
 
-  runtime::Task<> serve_connection(runtime::Stream& stream) {
+  runtime::Task<> serve_connection(std::unique_ptr<runtime::Stream> stream) {
     transport::FrameBuffer frames(std::size_t{1} << 20);
     for (;;) {
-      const auto got = co_await stream.read_some(frames.space());
+      const auto got = co_await stream->read_some(frames.space());
       if (!got || *got == 0) co_return;
       frames.filled(*got);
       while (const auto frame = frames.next().value()) {
@@ -78,7 +78,7 @@ class ScriptedBroker {
         Bytes length(4);
         store_big_endian<std::int32_t>(length.data(), static_cast<std::int32_t>(reply.size()));
         const BytesView parts[] = {length, reply};
-        if (!co_await stream.write(parts)) co_return;
+        if (!co_await stream->write(parts)) co_return;
       }
     }
   }
