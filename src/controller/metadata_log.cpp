@@ -198,16 +198,4 @@ runtime::Task<Result<Offset>> MetadataLog::clean() {
   co_return log_->log_start();
 }
 
-storage::LogOptions MetadataLog::options() const {
-  storage::LogOptions options;
-  options.roll.segment_bytes = config_.segment_bytes;
-  options.roll.segment_ms = config_.segment_age.count();
-  options.retention.retention_ms = -1;  // only clean() moves the log's start
-  options.retention.retention_bytes = -1;
-  options.file_delete_delay = std::chrono::milliseconds(0);
-  options.rules.max_message_bytes = std::size_t{8} << 20;
-  options.rules.segment_bytes = static_cast<std::size_t>(config_.segment_bytes);
-  return options;
-}
-
 }  // namespace cairn::controller

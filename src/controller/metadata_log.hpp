@@ -155,7 +155,6 @@ class MetadataLog {
   runtime::Task<Result<>> scan_control_records(Offset from, LoadedMetadata& loaded);
   runtime::Task<Result<>> write_new(std::string path, Bytes content);
   void remember_snapshot(raft::SnapshotId id);
-  storage::LogOptions options() const;
   std::string path(std::string_view name) const { return directory_ + "/" + std::string(name); }
   /// Where the first records are in a directory that was formatted before Kafka 4.4 (KIP-1170).
   std::string old_bootstrap_file() const {

@@ -32,6 +32,18 @@ std::function<Result<>(std::vector<metadata::Record>)> into(std::vector<metadata
   };
 }
 
+storage::LogOptions metadata_log_options(const config::MetadataLogConfig& config) {
+  storage::LogOptions options;
+  options.roll.segment_bytes = config.segment_bytes;
+  options.roll.segment_ms = config.segment_age.count();
+  options.retention.retention_ms = -1;  // only clean() moves the log's start
+  options.retention.retention_bytes = -1;
+  options.file_delete_delay = std::chrono::milliseconds(0);
+  options.rules.max_message_bytes = std::size_t{8} << 20;
+  options.rules.segment_bytes = static_cast<std::size_t>(config.segment_bytes);
+  return options;
+}
+
 std::string sole_voter_remedy(const Membership& who) {
   return ". Rebuild the metadata from the remaining data: " + who.rescue;
 }
@@ -220,7 +232,7 @@ runtime::Task<Result<>> MetadataLog::open_log(Membership who, Offset snapshot_en
   request.directory = directory_;
   request.partition = {std::string(log::metadata_topic_name), PartitionIndex(0)};
   request.topic_id = log::metadata_topic_id;
-  request.options = options();
+  request.options = metadata_log_options(config_);
   request.only_copy = alone;
   if (alone) request.high_watermark = snapshot_end;
   request.loss = &loss;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The remote log metadata topic as one partition in memory, which never fails. Owner: a test.
+// The remote log metadata topic as one partition in memory. Invariant: no call fails, and each
+// batch is committed at once. Owner: a test.
 #pragma once
 
 #include <map>
