@@ -277,13 +277,21 @@ runtime::Task<> LogDirectories::drop_found_copies(LogKey key, Removal why) {
 }
 
 /// Two live directories of one partition: a move ended between its two renames. The one that took
-/// over holds all of the other; it alone may have grown. The rest is for a person to look at.
+/// over holds all of the other; it alone may have grown. The rest is for a person to look at. If a
+/// directory was offline, the log in use may also have been truncated and written again. Its length
+/// then proves nothing, and the metadata decides.
 runtime::Task<bool> LogDirectories::replaces(std::shared_ptr<PartitionLog> present,
                                              std::shared_ptr<PartitionLog> other,
                                              DirectoryId assigned) {
-  const bool longer = other->log_end() != present->log_end() ? other->log_end() > present->log_end()
-                                                             : directory_id_of(*other) == assigned;
-  const std::shared_ptr<PartitionLog> loser = longer ? present : other;
+  const Offset last = std::min(present->log_end(), other->log_end()) - 1;
+  const auto ours = present->epochs().epoch_of(last), theirs = other->epochs().epoch_of(last);
+  const bool have_diverged = ours && theirs && ours != theirs;
+  const bool is_assigned = directory_id_of(*other) == assigned;
+  const bool metadata_decides =
+      other->log_end() == present->log_end() ||
+      (have_diverged && (is_assigned || directory_id_of(*present) == assigned));
+  const bool wins = metadata_decides ? is_assigned : other->log_end() > present->log_end();
+  const std::shared_ptr<PartitionLog> loser = wins ? present : other;
   co_await loser->abandon();
   const auto stray = co_await directory_of(*loser)->disposal.set_aside(
       loser->partition(), loser->directory(), log::DirectoryState::stray);
@@ -291,7 +299,7 @@ runtime::Task<bool> LogDirectories::replaces(std::shared_ptr<PartitionLog> prese
     logging::warn("{} exists in two log directories: renamed {} to {}", loser->partition(),
                   loser->directory(), *stray);
   }
-  co_return longer;
+  co_return wins;
 }
 
 runtime::Task<> LogDirectories::close_copies() {

@@ -110,6 +110,29 @@ TEST(MoveRemains, two_equal_logs_are_decided_by_the_metadata) {
   }
 }
 
+TEST(MoveRemains, a_longer_source_does_not_replace_a_log_that_was_truncated_after_its_move) {
+  const damaged::Errors quiet;
+  Source source;
+  Stage& stage = source.node.stage;
+  source.assign_to(source.node->directory_ids().at(1));
+  stage.machine().faults().fails = [](std::string_view operation, const std::string& path) {
+    return operation == "rename" && path == "/a/topic-0";
+  };
+  ASSERT_TRUE(stage.run(source.node->move(key, "/b")));
+  stage.world().run_for(1s);
+  stage.machine().faults().fails = nullptr;
+  ASSERT_TRUE(stage.run(source.log->truncate_to(Offset(3))));
+  ASSERT_TRUE(
+      stage.run(Stage::append_owned(source.log, make_batch({}), Epoch(2), record::Origin::client)));
+  ASSERT_TRUE(stage.run(source.log->flush()));
+  source.log.reset();
+  source.node.kill();
+  ASSERT_NO_FATAL_FAILURE(source.start_again());
+  EXPECT_TRUE(source.is_in("/b/topic-0"));
+  source.expect_complete(Offset(4));
+  EXPECT_EQ(entries(source.node, "/a", "-stray"), 1);
+}
+
 // Kafka can leave this: it tells the controller, and renames the source before the copy.
 TEST(MoveRemains, a_copy_that_the_metadata_names_replaces_its_log_whichever_call_fails) {
   for_each_failing_call([](FailingCall& call) {
