@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/metadata/partitions.hpp>
 
 #include "core.hpp"
@@ -111,7 +112,7 @@ runtime::Task<> Controller::Core::take_snapshot() {
 runtime::Task<Result<>> Controller::Core::clean_log() {
   snapshots.set_cleaning_due(false);
   const Result<Offset> start = co_await log.clean();
-  node->log_start_moved(log.log_start());  // a cleaning that fails may have advanced it, too
+  required(node).log_start_moved(log.log_start());  // a failed cleaning may have advanced it, too
   // What finds no room now is done after the next snapshot.
   if (!start && !runtime::is_no_space(start.error())) co_return std::unexpected(start.error());
   co_return Result<>{};
