@@ -46,8 +46,7 @@ class Recorder {
   /// Continues after `last`, whose number is 0 in a new backup.
   Recorder(Point last, std::uint64_t session);
 
-  const State& state() const { return state_; }
-  /// For the tables that come from the administrative APIs.
+  /// The caller fills the tables that come from the administrative APIs.
   State& state() { return state_; }
   const Point& last_point() const { return last_; }
   /// Null if the partition is not being copied.

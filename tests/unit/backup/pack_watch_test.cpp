@@ -74,6 +74,13 @@ TEST_F(BackupPackWatch, the_loss_of_the_newest_pack_needs_no_sweep_CLM4) {
   EXPECT_FALSE(list(watch.scope_of_newest()));
 }
 
+TEST_F(BackupPackWatch, a_sweep_names_the_pack_that_it_could_not_read) {
+  write(3);
+  begin();
+  watch.advance_sweep(store.at(1), fail(ErrorCode::corrupt_message, "pack 1 is corrupt"));
+  EXPECT_TRUE(std::string_view(finish().error().message()).contains("pack 1 is corrupt"));
+}
+
 TEST_F(BackupPackWatch, a_sweep_finds_each_pack_that_was_lost_before_it_CLM5) {
   write(5);
   for (std::uint64_t lost = 1; lost < 5; ++lost) {

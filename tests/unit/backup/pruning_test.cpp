@@ -132,6 +132,30 @@ TEST_F(Prune, merges_a_transaction_with_its_abort_marker) {
   EXPECT_EQ(restored(point), (Values{{1, "b"}}));
 }
 
+TEST_F(Prune, keeps_the_aborts_of_the_records_that_a_trimmed_pack_still_has) {
+  constexpr auto abort = record::ControlType::abort;
+  take(orders,
+       {batch_of(0, "a", 7), marker_of(1, 7, abort), batch_of(2, "b", 7), batch_of(3, "c", 7),
+        batch_of(4, "d"), marker_of(5, 7, abort)},
+       6);
+  recorder.note_starts({{orders, Offset(3)}}, now);
+  const Point point = store_point();
+  prune(keeping({point}), 0, Erasure::all);
+  EXPECT_EQ(contents_of(packs.at(0)).at(0).aborted.size(), 1U);
+  EXPECT_EQ(restored(point), (Values{{4, "d"}}));
+}
+
+TEST_F(Prune, hides_no_gap_in_a_merged_pack) {
+  const KeptPoints kept = keeping({write("abc")});
+  PackMerger merger(kept);
+  const auto add = [&merger](const BuiltPack& pack) {
+    const Extent extent = contents_of(pack).at(0);
+    return merger.add(pack.name, {{{extent, BytesView(pack.bytes).subspan(extent.position)}}});
+  };
+  ASSERT_TRUE(add(packs.at(0)));
+  EXPECT_EQ(code_of(add(packs.at(2))), ErrorCode::corrupt_message);
+}
+
 /// Two runs with any two ranges, each killed after any of its deletions.
 TEST_F(Prune, restores_from_overlapping_merges_and_their_remains) {
   const Point point = write("abcde");
