@@ -118,7 +118,8 @@ cairn_test_program(cairn_quorum_tests SOURCES quorum_test.cpp quorum_disk_test.c
                    node.cpp sim_bucket.cpp dead_letter_test.cpp canary.cpp disk_damage.cpp disk_election_test.cpp
                    disk_health_test.cpp faulty_disk_test.cpp remote_tier_test.cpp static_quorum_test.cpp
                    LINK cairn_server cairn_client cairn_world cairn_runtime_asio)
-cairn_test_program(cairn_backup_cost_tests SOURCES backup_cost_test.cpp backup_clients.cpp quorum_cluster.cpp node.cpp sim_bucket.cpp
+cairn_test_program(cairn_backup_command_tests SOURCES backup_cost_test.cpp backup_sweep_test.cpp backup_site.cpp
+                   backup_command.cpp backup_clients.cpp quorum_cluster.cpp node.cpp sim_bucket.cpp
                    LINK cairn_backup_client cairn_server cairn_client cairn_world cairn_runtime_asio)
 cairn_test_program(cairn_checkers_tests SOURCES checkers_test.cpp checkers.cpp checkers_topics.cpp
                    transaction_checkers_test.cpp transaction_checkers.cpp group_checkers_test.cpp

@@ -8,8 +8,6 @@ namespace cairn::simulation {
 using namespace std::chrono_literals;
 using runtime::Task;
 
-namespace {
-
 client::ClientOptions backup_client_options(std::vector<runtime::Endpoint> brokers) {
   client::ClientOptions options;
   options.bootstrap = std::move(brokers);
@@ -28,8 +26,6 @@ config::RemoteStorageConfig backup_location() {
   s3.secret_access_key = settings["cairn.remote.storage.secret.access.key"];
   return location;
 }
-
-}  // namespace
 
 BackupProcess::BackupProcess(world::Process& process, SimBucket& bucket,
                              std::vector<runtime::Endpoint> brokers)

@@ -15,6 +15,10 @@
 
 namespace cairn::simulation {
 
+client::ClientOptions backup_client_options(std::vector<runtime::Endpoint> brokers);
+/// Of the backup in a SimBucket.
+config::RemoteStorageConfig backup_location();
+
 /// A process with the clients of a backup command.
 class BackupProcess {
  public:
