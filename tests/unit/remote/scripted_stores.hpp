@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A folder on a simulated disk, and a bucket with scripted HTTP responses. Owner: a test.
+// The fixture of the stores' tests: a folder on a simulated disk, and a bucket with scripted HTTP
+// responses. No request leaves the process. Owner: a test.
 #pragma once
 
 #include <deque>
