@@ -105,8 +105,13 @@ runtime::Task<Result<>> RemoteRestart::install(LeaderOffsets& leader, Offset fir
       point.offset = first_needed;
       point.epochs.truncate_from_end(first_needed);
       std::erase_if(point.producers, [first_needed](const log::ProducerEntry& producer) {
-        return producer.last_offset() >= first_needed;
+        return producer.last_offset() >= first_needed &&
+               producer.transaction_first_offset.value_or(first_needed) >= first_needed;
       });
+      // A transaction that began earlier stays open, but its last batch may never arrive.
+      for (log::ProducerEntry& producer : point.producers) {
+        if (producer.last_offset() >= first_needed) producer.batch_count = 0;
+      }
     }
   }
   const storage::PartitionLog& log = partition_.log();

@@ -173,6 +173,30 @@ TEST_F(TieredReplica, takes_no_state_from_records_that_an_unclean_election_has_d
   EXPECT_EQ(to_bytes(read(Offset(0)).value().records.view()), batches(0, 2));
 }
 
+TEST_F(TieredReplica, keeps_a_transaction_open_that_continued_in_the_discarded_records) {
+  storage::PartitionLog& log = uploader->log();
+  ASSERT_TRUE(stage.run(log.truncate_fully_and_start_at(Offset(0))));
+  for (int offset = 0; offset < 6; ++offset) {
+    record::BatchOptions options;
+    options.base_offset = Offset(offset);
+    options.leader_epoch = Epoch(1);
+    options.producer_id = ProducerId(7);
+    options.producer_epoch = ProducerEpoch(0);
+    options.base_sequence = offset;
+    options.transactional = true;
+    record::BatchBuilder builder(options);
+    builder.append(began, BytesView(), BytesView());
+    ASSERT_TRUE(stage.run(log.append_as_follower(builder.build())));
+  }
+  ASSERT_TRUE(stage.run(log.roll()));
+  leader.end_of_first_epoch = 5;
+  upload_and_restart();
+  ASSERT_EQ(follower->records().log_end(), Offset(4));
+  EXPECT_EQ(follower->log().last_stable(), Offset(0)) << "the transaction may still be aborted";
+  ASSERT_TRUE(knows_producer(7));
+  EXPECT_LT(follower->log().producers().entry(ProducerId(7))->last_offset(), Offset(4));
+}
+
 TEST_F(TieredReplica, does_not_restart_while_a_request_to_the_leader_fails) {
   ASSERT_TRUE(upload());
   for (leader.failing = 0; restart() != true; ++leader.failing, leader.requests = 0) {
