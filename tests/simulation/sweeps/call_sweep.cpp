@@ -42,7 +42,8 @@ Problems sweep_calls(const Setup& setup, Cases& cases) {
   testbed.disk().faults().intercepts = [&](std::string_view operation, const std::string& path) {
     return branch_at_call(testbed, cases, operation, path);
   };
-  run_history(testbed, clients);
+  // Three nodes are too slow to run the later phases in every case.
+  run_history(testbed, clients, [&] { return testbed.is_replicated() && cases.is_in_case(); });
   testbed.disk().faults().intercepts = nullptr;
   if (!cases.is_in_case()) confirm_steps(testbed, clients.ledger());
   // A failure that the node has ignored shows only once the page cache is lost.

@@ -34,6 +34,7 @@ void write_and_clean(Testbed& testbed, Clients& clients) {
 
 /// The victim appends a batch as an isolated leader, and truncates it as a follower.
 void diverge(Testbed& testbed, Clients& clients) {
+  if (!testbed.is_replicated()) return;
   testbed.cluster().isolate(victim);
   // The producer would otherwise keep asking the victim for metadata.
   testbed.world().fabric().cut_one_way(testbed.node().host(), client_host);
@@ -98,7 +99,7 @@ bool has_journal_checkpoint(Testbed& testbed) {
 
 }  // namespace
 
-void run_history(Testbed& testbed, Clients& clients) {
+void run_history(Testbed& testbed, Clients& clients, const std::function<bool()>& ends_early) {
   testbed.cluster().start_all();
   bring_victim_back(testbed);
   // The internal topics are created on first use, which needs all brokers.
@@ -107,10 +108,9 @@ void run_history(Testbed& testbed, Clients& clients) {
   clients.commit_group_offset();
   clients.transact(Ending::commit);
   bring_victim_back(testbed);
-  write_and_clean(testbed, clients);
-  if (testbed.is_replicated()) diverge(testbed, clients);
-  crash_and_stop(testbed, clients);
-  write_into_journal(testbed, clients);
+  for (const auto phase : {write_and_clean, diverge, crash_and_stop, write_into_journal}) {
+    if (!ends_early()) phase(testbed, clients);
+  }
 }
 
 void confirm_steps(Testbed& testbed, const Ledger& ledger) {

@@ -14,6 +14,8 @@ simulation::Settings settings_for(int nodes) {
   const std::string in_sync = fmt::to_string(nodes / 2 + 1);
   simulation::Settings settings{
       {"min.insync.replicas", in_sync},
+      {"broker.session.timeout.ms", "3000"},
+      {"broker.heartbeat.interval.ms", "1000"},
       {"offsets.topic.num.partitions", "1"},
       {"offsets.topic.replication.factor", replicas},
       {"transaction.state.log.num.partitions", "1"},
