@@ -8,6 +8,7 @@
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/protocol/messages/describe_transactions.hpp>
 #include <cairn/protocol/messages/list_transactions.hpp>
+#include <cairn/transaction/probe_ids.hpp>
 
 namespace cairn::broker {
 
@@ -21,9 +22,12 @@ constexpr Duration longest_grace = std::chrono::minutes(5);
 constexpr Duration longest_pause = std::chrono::minutes(1);
 constexpr Duration coordinator_call_timeout = std::chrono::seconds(10);
 
+using Description = protocol::DescribeTransactionsResponse::TransactionState;
 /// The leader and leader epoch of each partition of `__transaction_state`.
-std::vector<std::pair<BrokerId, Epoch>> coordinators(const metadata::Image& image) {
-  std::vector<std::pair<BrokerId, Epoch>> leaders;
+using Leaders = std::vector<std::pair<BrokerId, Epoch>>;
+
+Leaders coordinators(const metadata::Image& image) {
+  Leaders leaders;
   const auto* topic = image.topic(coordinator::transactions_topic);
   for (std::int32_t i = 0; topic && i < topic->partition_count(); ++i) {
     const auto* partition = topic->partition(PartitionIndex(i));
@@ -32,8 +36,7 @@ std::vector<std::pair<BrokerId, Epoch>> coordinators(const metadata::Image& imag
   return leaders;
 }
 
-bool lists(const protocol::DescribeTransactionsResponse::TransactionState& described,
-           const TopicPartition& partition) {
+bool lists(const Description& described, const TopicPartition& partition) {
   return std::ranges::any_of(described.topics, [&](const auto& topic) {
     return topic.topic == partition.topic &&
            std::ranges::find(topic.partitions, partition.partition.value()) !=
@@ -50,31 +53,67 @@ Task<Result<typename Request::Response>> call_broker(Broker& broker, const metad
                                    broker.now() + coordinator_call_timeout);
 }
 
+bool is_local(const Broker& broker, const metadata::Broker& whom) {
+  return whom.id == broker.node_id() && broker.shards.size() == 1;
+}
+
+/// One description for each ID.
+Task<Result<std::vector<Description>>> describe_at(Broker& broker, const metadata::Broker& whom,
+                                                   std::vector<std::string> ids) {
+  protocol::DescribeTransactionsResponse described;
+  if (is_local(broker, whom)) {
+    for (const std::string& id : ids)
+      described.transaction_states.push_back(broker.transactions.describe(id));
+  } else {
+    protocol::DescribeTransactionsRequest wanted{.transactional_ids = ids};
+    CO_TRY(described, co_await call_broker(broker, whom, std::move(wanted)));
+  }
+  if (described.transaction_states.size() != ids.size())
+    co_return fail(ErrorCode::unknown_server_error, "a description is missing");
+  co_return std::move(described.transaction_states);
+}
+
+/// A transactional ID of each partition of `__transaction_state` that the broker leads.
+std::vector<std::string> ids_led_by(BrokerId broker, const Leaders& leaders) {
+  std::vector<std::string> ids = transaction::probe_ids(static_cast<std::int32_t>(leaders.size()));
+  std::vector<std::string> led;
+  for (std::size_t i = 0; i < leaders.size(); ++i) {
+    if (leaders[i].first == broker) led.push_back(std::move(ids[i]));
+  }
+  return led;
+}
+
+/// A listing omits a partition without an error if the broker has not learned that it leads it. The
+/// description of an ID succeeds only at a coordinator that has loaded the ID's partition.
+Task<Result<>> confirm_coordinator(Broker& broker, const metadata::Broker& whom,
+                                   std::vector<std::string> ids) {
+  CO_TRY(const auto descriptions, co_await describe_at(broker, whom, std::move(ids)));
+  for (const Description& one : descriptions) {
+    if (one.error_code != ErrorCode::none &&
+        one.error_code != ErrorCode::transactional_id_not_found)
+      co_return fail(one.error_code, "the coordinator is not ready");
+  }
+  co_return Result<>();
+}
+
 /// Queries one broker's coordinator about the producer. An error means that the state is unknown.
 Task<Result<std::vector<Statement>>> question(Broker& broker, const metadata::Broker& whom,
                                               const TopicPartition& partition, ProducerId id) {
-  const bool is_here = whom.id == broker.node_id() && broker.shards.size() == 1;
   protocol::ListTransactionsRequest listing;
   listing.producer_id_filters.push_back(id.value());
   protocol::ListTransactionsResponse listed;
-  if (is_here) {
+  if (is_local(broker, whom)) {
     listed = broker.transactions.list(listing);
   } else {
     CO_TRY(listed, co_await call_broker(broker, whom, std::move(listing)));
   }
   if (listed.error_code != ErrorCode::none) co_return fail(listed.error_code, "listing failed");
+  std::vector<std::string> ids;
+  ids.reserve(listed.transaction_states.size());
+  for (const auto& one : listed.transaction_states) ids.push_back(one.transactional_id);
+  CO_TRY(const auto descriptions, co_await describe_at(broker, whom, std::move(ids)));
   std::vector<Statement> statements;
-  for (const auto& one : listed.transaction_states) {
-    protocol::DescribeTransactionsResponse::TransactionState description;
-    if (is_here) {
-      description = broker.transactions.describe(one.transactional_id);
-    } else {
-      protocol::DescribeTransactionsRequest wanted;
-      wanted.transactional_ids.push_back(one.transactional_id);
-      CO_TRY(auto described, co_await call_broker(broker, whom, std::move(wanted)));
-      if (described.transaction_states.empty()) co_return fail(ErrorCode::unknown_server_error);
-      description = std::move(described.transaction_states.front());
-    }
+  for (const Description& description : descriptions) {
     if (description.error_code != ErrorCode::none)
       co_return fail(description.error_code, "lookup failed");
     const auto state = transaction::state_named(description.transaction_state);
@@ -135,10 +174,12 @@ Task<> HangingTransactions::end(Broker& broker, Late late) {
   const auto queried = coordinators(*image);
   std::vector<Statement> statements;
   for (const auto& [id, whom] : image->brokers) {
-    const auto leads = [&id](const auto& leader) { return leader.first == id; };
-    if (std::ranges::none_of(queried, leads)) continue;
+    const std::vector<std::string> probes = ids_led_by(id, queried);
+    if (probes.empty()) continue;
+    if (!co_await confirm_coordinator(broker, whom, probes)) co_return;
     const auto described = co_await question(broker, whom, open.partition, open.producer);
     if (!described) co_return;  // retried in the next check
+    if (!co_await confirm_coordinator(broker, whom, probes)) co_return;  // it may have resigned
     std::ranges::copy(*described, std::back_inserter(statements));
   }
   const bool all_responded = std::ranges::all_of(

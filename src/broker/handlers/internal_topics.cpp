@@ -8,6 +8,7 @@
 #include <cairn/metadata/placement.hpp>
 #include <cairn/metadata/remote_metadata_topic.hpp>
 #include <cairn/metadata/topics.hpp>
+#include <cairn/partition/partition_table.hpp>
 
 #include "forward.hpp"
 
@@ -150,6 +151,19 @@ runtime::Task<> create_for_lookup(Broker& broker, std::vector<std::string> names
 
 runtime::Task<> create_as_broker(Broker& broker, std::vector<Topic> topics) {
   return create_within(broker, std::move(topics), std::chrono::seconds(2));
+}
+
+bool has_unopened_leadership(const Broker& broker, std::string_view topic) {
+  const auto image = broker.image();
+  const metadata::Topic* const known = image->topic(topic);
+  for (std::int32_t i = 0; known != nullptr && i < known->partition_count(); ++i) {
+    const PartitionIndex index(i);
+    if (known->partition(index)->leader != broker.node_id()) continue;
+    if (!broker.share.owns(topic, index)) continue;
+    const auto partition = broker.partitions.find(topic, index);
+    if (partition == nullptr || !partition->leads()) return true;
+  }
+  return false;
 }
 
 }  // namespace cairn::broker

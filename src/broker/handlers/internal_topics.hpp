@@ -29,4 +29,8 @@ runtime::Task<> create_for_lookup(Broker& broker, std::vector<std::string> names
 runtime::Task<> create_as_broker(Broker& broker,
                                  std::vector<protocol::CreateTopicsRequest::CreatableTopic> topics);
 
+/// Whether the metadata makes this shard the leader of a partition that it does not lead yet, as
+/// while the log is recovered. A listing by the topic's coordinator would lack that partition.
+bool has_unopened_leadership(const Broker& broker, std::string_view topic);
+
 }  // namespace cairn::broker

@@ -11,6 +11,7 @@
 #include <cairn/protocol/backup_tags.hpp>
 
 #include "handlers/admin/admin.hpp"
+#include "handlers/internal_topics.hpp"
 
 namespace cairn::broker {
 namespace {
@@ -31,6 +32,10 @@ runtime::Task<protocol::ListTransactionsResponse> handle(
   if (const auto hold = protocol::commit_hold_of(request.unknown_tags)) {
     if (hold == protocol::CommitHold::release) broker.transactions.release_commits();
     if (hold == protocol::CommitHold::begin) co_await broker.transactions.hold_commits();
+    co_return response;
+  }
+  if (has_unopened_leadership(broker, coordinator::transactions_topic)) {
+    response.error_code = ErrorCode::coordinator_load_in_progress;
     co_return response;
   }
   std::vector<std::string> known, unknown;
