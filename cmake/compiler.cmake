@@ -66,8 +66,11 @@ set(CMAKE_CXX_FLAGS_COVERAGE "-O1 ${CAIRN_MEDIUM_THRESHOLD} -fprofile-instr-gene
 -fcoverage-mapping -fprofile-update=atomic -mllvm -runtime-counter-relocation")
 set(CMAKE_EXE_LINKER_FLAGS_COVERAGE "${CAIRN_UNUSED_FLAGS_AT_LINK}")
 set(CMAKE_MODULE_LINKER_FLAGS_COVERAGE "${CAIRN_UNUSED_FLAGS_AT_LINK}")
-if(CMAKE_BUILD_TYPE STREQUAL "Coverage" AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  message(FATAL_ERROR "The preset coverage needs Clang: set CXX to it")
+if(CMAKE_BUILD_TYPE STREQUAL "Coverage")
+  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    message(FATAL_ERROR "The preset coverage needs Clang: set CXX to it")
+  endif()
+  set(CMAKE_PCH_PROLOGUE "")  # it would make the precompiled headers system headers, which get no counters
 endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64|amd64)$")
