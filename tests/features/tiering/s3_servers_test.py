@@ -3,7 +3,7 @@
 import pytest
 from s3_mock import BUCKET, SECRET, manual_policy
 from s3_servers import bucket_on, minio, seaweedfs, session_with
-from tiered_topics import LOCAL_START, QUICK, TieredTopic, use_store
+from tiered_topics import LOCAL_START, QUICK, TieredTopic, restart, use_store
 
 from findings import Operator
 from protection import tls_secret
@@ -52,7 +52,10 @@ def test_segments_are_uploaded_read_and_deleted(cluster, node, cli, folder, serv
         topic = TieredTopic(cluster, cli, "internal.segment.bytes=10000000")
         topic.write(220, size=50_000)
         topic.await_offset(LOCAL_START, 1)
+        restart(node)  # the renewal of the owner mark is a conditional write
         topic.expect_records()
         assert listing().count("/t-") == 3
+        topic.write(220, size=50_000)
+        wait_for_records(lambda: listing().count("/t-") == 6, "an upload after the restart")
         cli("topic", "delete", "t")
         wait_for_records(lambda: "ListBucketResult" in (listed := listing()) and "/t-" not in listed, "the deletion")
