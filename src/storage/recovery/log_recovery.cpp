@@ -273,13 +273,22 @@ runtime::Task<Result<>> LogRecovery::write_partition_metadata() {
                                          Durability::written);
 }
 
+/// A roll does not flush its snapshot, so a power loss can leave the file empty, also where no scan
+/// reads it. `cairn log verify` would report that file as corrupt until its segment is deleted.
+runtime::Task<Result<bool>> LogRecovery::is_unwritten_snapshot(std::string name, Offset offset) {
+  if (request_.clean_shutdown || !has_file(offset, FileKind::segment)) co_return false;
+  CO_TRY(const runtime::FileStatus status, co_await environment_.disk.stat(files_.path(name)));
+  co_return status.size == 0;
+}
+
 runtime::Task<Result<>> LogRecovery::read_segments() {
   std::vector<std::string> orphans;
   for (const std::string& name : names_) {
     const auto file = log::parse_file_name(name);
     if (!file || file->state != log::FileState::live) continue;
     if (file->kind == FileKind::producer_snapshot) {
-      files_.snapshots().note(file->offset);
+      CO_TRY(const bool is_lost, co_await is_unwritten_snapshot(name, file->offset));
+      is_lost ? orphans.push_back(name) : files_.snapshots().note(file->offset);
     } else if (file->kind != FileKind::segment) {
       if (!has_file(file->offset, FileKind::segment)) orphans.push_back(name);
     } else {

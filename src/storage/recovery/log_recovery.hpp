@@ -39,6 +39,7 @@ class LogRecovery {
   runtime::Task<Result<>> keep_transactions();
   runtime::Task<Result<>> read_partition_metadata();
   runtime::Task<Result<>> write_partition_metadata();
+  runtime::Task<Result<bool>> is_unwritten_snapshot(std::string name, Offset offset);
   runtime::Task<Result<>> read_segments();
   Offset known_end() const;
   bool counts_missing() const { return request_.loss != nullptr && request_.only_copy; }

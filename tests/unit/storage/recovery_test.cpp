@@ -285,6 +285,23 @@ TEST(Recovery, uses_an_older_snapshot_when_the_newest_is_damaged) {
   EXPECT_TRUE(stage.append(make_batch(shape)));
 }
 
+TEST(Recovery, removes_the_snapshots_that_a_power_loss_left_empty) {
+  Stage stage;
+  stage.options.roll.segment_bytes = 1'000;
+  ASSERT_TRUE(stage.open());
+  for (int i = 0; i < 5; ++i) ASSERT_TRUE(stage.append(make_batch({.value_size = 900})));
+  ASSERT_TRUE(stage.run(stage.log()->flush()));
+  stage.kill();
+  const std::string emptied = "/data/topic-0/00000000000000000001.snapshot";
+  ASSERT_TRUE(stage.machine().content(emptied));
+  stage.machine().damage(emptied, Bytes());
+  stage.boot();
+  ASSERT_TRUE(stage.open(Offset(5)));
+  EXPECT_FALSE(stage.machine().content(emptied));
+  EXPECT_TRUE(stage.machine().content("/data/topic-0/00000000000000000002.snapshot"));
+  EXPECT_EQ(stage.log()->log_end(), Offset(5));
+}
+
 TEST(Recovery, refuses_the_directory_of_another_topic_L37) {
   Stage stage;
   ASSERT_TRUE(stage.open());
