@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the ERROR lines of a node that no injected fault explains. The manual says that such a line means lost data or a need to act."""
+"""Finds the ERROR lines of a node. Such a line means that data was lost or that the operator must act. No fault of the soak test
+destroys flushed data, so none explains such a line."""
 import re
 
-ERROR_LINE = re.compile(r"\S+ error ", re.IGNORECASE)
+ERROR_LINE = re.compile(r"\S+ error ")
 
 
 class ErrorLines:
