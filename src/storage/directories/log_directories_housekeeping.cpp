@@ -27,10 +27,15 @@ runtime::Task<> for_each_log(LogRow logs, std::function<void(PartitionLog&)> loo
   }
 }
 
-/// During a truncation, a crash can leave the log as short as its recovery point.
-Offset high_watermark_to_save(const PartitionLog& log) {
-  if (!log.damage().is_paused()) return log.high_watermark();
-  return std::min(log.high_watermark(), log.recovery_point());
+/// Recovery reports a loss if the log ends below this offset. During a truncation, a crash can
+/// leave the log as short as its recovery point. A follower that catches up learns the high
+/// watermark before it has flushed the records, and no acknowledgement has relied on its copy.
+Offset high_watermark_to_save(PartitionLog& log) {
+  if (log.damage().is_paused()) return std::min(log.high_watermark(), log.recovery_point());
+  if (!log.options().flush_before_ack() || log.durable() >= log.high_watermark())
+    return log.high_watermark();
+  ++log.environment().high_watermark_moves;  // so that the next checkpoint has the rest
+  return log.durable();
 }
 
 runtime::Task<> delete_expired_segments(LogRow logs,

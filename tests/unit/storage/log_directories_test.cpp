@@ -306,6 +306,7 @@ TEST(LogDirectories, a_checkpoint_holds_the_logs_that_are_on_the_disk_by_now) {
   node.append(log);
   EXPECT_EQ(high_watermarks(), "0\n1\ntopic 0 0\n");
   node.append(make(1));
+  ASSERT_TRUE(node.stage.run(log->flush()));
   log->set_high_watermark(Offset(1));
   EXPECT_EQ(high_watermarks(), "0\n2\ntopic 0 1\ntopic 1 0\n");
   ASSERT_TRUE(node.stage.run(node->remove(key_of(0))));

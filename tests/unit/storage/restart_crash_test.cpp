@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A crash while a follower restarts its log at another offset is no loss of records.
+// A crash while a follower restarts its log at another offset, or catches up, is no loss of
+// records.
 #include "directories_stage.hpp"
 
 namespace cairn::storage::testing::restart_crash {
@@ -42,6 +43,25 @@ TEST(RestartCrash, marks_no_loss_if_the_leader_has_deleted_the_records) {
 
 TEST(RestartCrash, marks_no_loss_if_a_copy_starts_again) {
   expect_no_loss_after_any_crash(Offset(10));
+}
+
+TEST(RestartCrash, marks_no_loss_of_committed_records_that_a_follower_has_just_fetched) {
+  Directories node;
+  std::shared_ptr<PartitionLog> log = committed_log(node);
+  ASSERT_TRUE(log->options().flush_before_ack());
+  node.append(log);
+  log->set_high_watermark(Offset(14));
+  node.stage.run(node->write_checkpoints());
+  const std::uint64_t flushed_bytes = log->size() / 4 * 3;
+  log.reset();
+  node.kill();
+  const std::string segment = "/a/topic-0/00000000000000000010.log";
+  Bytes content = node.stage.machine().content(segment).value_or(Bytes());
+  content.resize(flushed_bytes);
+  node.stage.machine().damage(segment, content);
+  ASSERT_TRUE(node.start());
+  EXPECT_EQ(node->find(key)->log_end(), Offset(13));
+  EXPECT_FALSE(node->find(key)->damage().loss());
 }
 
 TEST(RestartCrash, a_later_checkpoint_reveals_a_loss_again) {
