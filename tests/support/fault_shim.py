@@ -106,7 +106,8 @@ class FaultyDisk:
         elif kind == "create":
             pathlib.Path(paths[0]).unlink(missing_ok=True)
         elif kind == "unlink":
-            if not os.path.exists(paths[0]):  # the kill may have come between the record and its change
+            # The kill may have come between the record and its change. The journal lacks the removal of a directory.
+            if not os.path.exists(paths[0]) and os.path.isdir(os.path.dirname(paths[0])):
                 os.link(backup, paths[0])
         elif kind == "mkdir":
             shutil.rmtree(paths[0], ignore_errors=True)
