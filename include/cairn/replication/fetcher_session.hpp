@@ -49,7 +49,6 @@ class FetcherSession {
   void set(const ReplicaKey& key, const FetchWish& wish);
   void remove(const ReplicaKey& key);
   bool empty() const { return wishes_.empty(); }
-  std::size_t size() const { return wishes_.size(); }
   /// What is asked of a partition; null if it is not.
   const FetchWish* wish(const ReplicaKey& key) const;
 
