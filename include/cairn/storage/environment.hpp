@@ -54,7 +54,6 @@ class DelayedDeletes {
   void add(std::string path, Duration delay);
   /// What waits below `directory` is due after `delay` at the latest.
   void hasten(std::string_view directory, Duration delay);
-  std::size_t size() const { return due_.size(); }
   /// Removes what is due, and sleeps, until the task is cancelled. One timer for all files.
   runtime::Task<> run();
   /// Removes all that is due now.

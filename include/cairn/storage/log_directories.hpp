@@ -49,8 +49,6 @@ class LogDirectories : private Cleaner::Logs {
   /// Cluster id and node id as found; nothing if no directory was formatted before. A node that has
   /// not found its cluster yet has an empty cluster id.
   std::optional<MetaProperties> found() const;
-  /// Whether every directory has a meta.properties with a directory id.
-  bool formatted() const;
   /// Checks what was found against these, and writes meta.properties where one (or its directory
   /// id, or its cluster id) is missing. An empty cluster id gives the directories their own ids, so
   /// that they are the same directories after a crash, and leaves the cluster open where it is.

@@ -136,7 +136,6 @@ class LogFiles {
 
   // --- producers (log_producers.cpp) ---
 
-  const ProducerSnapshots& snapshots() const { return snapshots_; }
   ProducerSnapshots& snapshots() { return snapshots_; }
   /// From the newest snapshot at or below `end`, and the batches after it.
   runtime::Task<Result<>> rebuild(log::ProducerState& producers, Offset end);

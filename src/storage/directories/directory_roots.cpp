@@ -92,12 +92,6 @@ std::optional<MetaProperties> DirectoryRoots::found() const {
   return found;
 }
 
-bool DirectoryRoots::formatted() const {
-  return std::ranges::all_of(roots_, [](const auto& root) {
-    return !root->online() || (root->meta() && root->meta()->directory_id);
-  });
-}
-
 runtime::Task<StartResult<>> DirectoryRoots::format(std::string cluster_id, BrokerId node_id) {
   for (const auto& root : roots_) {
     if (!root->online()) continue;

@@ -25,7 +25,6 @@ class DirectoryRoots {
   // See the methods of the same names in LogDirectories.
   runtime::Task<StartResult<>> lock();
   std::optional<MetaProperties> found() const;
-  bool formatted() const;
   runtime::Task<StartResult<>> format(std::string cluster_id, BrokerId node_id);
   BrokerEpoch previous_broker_epoch() const { return previous_broker_epoch_; }
   void unlock();

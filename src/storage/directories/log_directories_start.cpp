@@ -54,7 +54,6 @@ void LogDirectories::note_ids() {
 }
 
 std::optional<MetaProperties> LogDirectories::found() const { return roots_->found(); }
-bool LogDirectories::formatted() const { return roots_->formatted(); }
 BrokerEpoch LogDirectories::previous_broker_epoch() const {
   return roots_->previous_broker_epoch();
 }
