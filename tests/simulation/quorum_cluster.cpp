@@ -304,9 +304,10 @@ void QuorumCluster::probe_leadership(int id, Member& member) {
   // A hung disk blocks the quorum driver. Only a broker that reaches its successor learns of it
   // then.
   const std::string successor = host(leaders_.rbegin()->second);
-  const bool may_ask = member.roles != Roles::controller &&
-                       !world_.fabric().is_cut(host(id), successor) &&
-                       !world_.fabric().is_cut(successor, host(id));
+  const world::Process* const other = world_.process(successor);
+  const bool may_ask =
+      member.roles != Roles::controller && (other == nullptr || !other->paused()) &&
+      !world_.fabric().is_cut(host(id), successor) && !world_.fabric().is_cut(successor, host(id));
   const bool is_hung = member.node->machine().hang() != world::Hang::none;
   if (world_.process(host(id))->paused() || (is_hung && !may_ask)) return member.replaced.reset();
   if (!member.replaced) member.replaced = world_.now();
