@@ -285,6 +285,7 @@ Task<> ReplicaFetcher::fetch_once() {
   }
   failure_.reset();
   wait_ = Duration::zero();
+  end_rejections(asked, std::move(answered));
   co_await take(answer->response);
 }
 
@@ -301,6 +302,25 @@ protocol::FetchRequest ReplicaFetcher::make_request(const FetcherSession::Reques
 }
 
 // ---- taking what came ----
+
+/// A response lists every partition that has an error. It omits one whose offsets the leader has
+/// already reported in this session, so an idle partition would otherwise stay rejected.
+void ReplicaFetcher::end_rejections(const FetcherSession::Request& asked,
+                                    std::vector<ReplicaKey> answered) {
+  std::vector<std::shared_ptr<Followed>> rejected;
+  for (const auto& [key, wish] : asked.partitions) {
+    const auto one = partitions_.find(key);
+    if (one != partitions_.end() && one->second->rejection) rejected.push_back(one->second);
+  }
+  if (rejected.empty()) return;
+  std::sort(answered.begin(), answered.end());
+  for (const std::shared_ptr<Followed>& one : rejected) {
+    if (one->busy || std::binary_search(answered.begin(), answered.end(), one->key)) continue;
+    one->rejection.reset();
+    one->state.on_taken(one->state.leader_high_watermark(), one->partition->log().log_end());
+    release(one);
+  }
+}
 
 /// All partitions at once: what one waits for holds no other up, and others run in between.
 Task<> ReplicaFetcher::take(const FetchResponse& response) {
@@ -345,6 +365,7 @@ Task<> ReplicaFetcher::take_one(std::shared_ptr<Followed> one, FetchWish asked,
                    one->partition->id(), to_string(answered.error));
     record_failure(one->partition->id().topic, to_string(answered.error));
     extend_failure(one->rejection, group_.shard_.clock().now(), to_string(answered.error));
+    session_.remove(one->key);  // so that a later request names it
     group_.move_to_joining(one);
   }
   const bool unsaved = std::ranges::find(log_starts_moved_, one) != log_starts_moved_.end();

@@ -61,6 +61,8 @@ class ReplicaFetcher {
   runtime::Task<> fetch_once();
   runtime::Task<bool> connect();
   protocol::FetchRequest make_request(const replication::FetcherSession::Request& asked) const;
+  void end_rejections(const replication::FetcherSession::Request& asked,
+                      std::vector<replication::ReplicaKey> answered);
   runtime::Task<> take(const protocol::FetchResponse& response);
   runtime::Task<> take_one(std::shared_ptr<Followed> one, replication::FetchWish asked,
                            const FetchedData& data);

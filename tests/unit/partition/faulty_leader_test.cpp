@@ -15,6 +15,9 @@ struct Leader : ScriptedBroker {
     fetches += compares ? 0 : 1;
     response.error_code = error;
     if (error != ErrorCode::none) return response;
+    response.session_id = session_id;
+    if (is_silent && request.session_epoch > 0) return response;
+    if (request.topics.empty()) return response;
     const auto& wanted = request.topics.at(0);
     auto& topic = response.responses.emplace_back();
     topic.topic_id = wanted.topic_id;
@@ -37,6 +40,8 @@ struct Leader : ScriptedBroker {
   static constexpr std::int64_t latest = -1, earliest = -2;
   std::int64_t end = 4, ignored_mark = 0;
   ErrorCode error = ErrorCode::none;
+  std::int32_t session_id = 0;
+  bool is_silent = false;  // as for a partition that has not changed within a session
   int fetches = 0;
 };
 
@@ -112,6 +117,17 @@ TEST_F(FaultyLeader, that_rejects_whole_requests_is_reported_and_asked_less_ofte
   ASSERT_EQ(failing.size(), 1U);
   EXPECT_EQ(failing.front().leader, other);
   EXPECT_EQ(failing.front().error, to_string(leader.error));
+}
+
+TEST_F(FaultyLeader, that_omits_an_idle_partition_after_an_error_is_no_longer_reported) {
+  leader.session_id = 7;
+  stage.world().run_for(5s);
+  ASSERT_EQ(replication->fetchers().failing_fetches().size(), 1U);
+  leader.is_silent = true;
+  const int fetches = leader.fetches;
+  ASSERT_TRUE(stage.world().run_until([&] { return leader.fetches > fetches + 1; }));
+  for (const status::FailingFetch& one : replication->fetchers().failing_fetches())
+    ADD_FAILURE() << one.error;
 }
 
 TEST_F(FaultyLeader, a_rebuild_discards_nothing_until_the_replica_cannot_be_elected) {
