@@ -22,15 +22,31 @@ struct PointPlan {
 /// The last and the first point of each run of kept points.
 using KeptRuns = std::map<std::uint64_t, std::uint64_t>;
 
+/// The packs that the oldest point to keep may need, and the oldest one to delete does not. If one
+/// of them is corrupt, the points to delete may be the only ones that can be restored. Successive
+/// runs have successive ranges, so each pack is read about once.
+Task<Result<PackRange>> packs_to_read(Repository& repository, KeptRuns runs, std::uint64_t end) {
+  std::vector<std::uint64_t> doomed;
+  for (const auto& [number, object] : repository.points()) {
+    if (number < runs.lower_bound(number)->second) doomed.push_back(number);
+  }
+  for (const std::uint64_t number : doomed) {
+    const Result<StoredPoint> point = co_await repository.read_point(number);
+    if (point) co_return PackRange{point->header.next_pack, end};
+    if (!is_damage(point.error())) co_return std::unexpected(point.error());
+  }
+  co_return PackRange();
+}
+
 /// While the newest points lack records, old ones are all that can be restored.
-Task<Result<>> check_complete(Repository& repository, backup::PointHeader newest) {
-  CO_TRY(const Verification found, co_await verify(repository, VerifyDepth::newest_points));
+Task<Result<>> check_complete(Repository& repository, backup::PointHeader newest, PackRange packs) {
+  CO_TRY(const Verification found, co_await verify_newest(repository, packs));
   if (found.last_good.point >= newest.last_whole.point &&
       found.last_good_exact.point >= newest.last_exact.point)
     co_return Result<>();
   co_return invalid(fmt::format(
       "nothing is deleted, because the newest points cannot be restored ({}); `cairn backup run` "
-      "replaces missing objects, at once with --recopy",
+      "replaces missing objects, and with --recopy also corrupt ones, at once",
       found.problems.empty() ? "an object is missing" : found.problems.back()));
 }
 
@@ -38,7 +54,6 @@ Task<Result<KeptRuns>> find_kept_runs(Repository& repository, Duration window) {
   std::map<std::uint64_t, WallTime> times;
   for (const auto& [number, object] : repository.points()) times[number] = object.modified;
   CO_TRY(const backup::Point newest, co_await repository.load(times.rbegin()->first));
-  CO_TRY(co_await check_complete(repository, newest.header));
   CO_TRY(const auto oldest, co_await repository.read_point(backup::oldest_to_keep(times, window)));
   KeptRuns runs{{UINT64_MAX, oldest.header.base}};
   const std::array fallbacks{newest.header.last_whole.point, newest.header.last_exact.point};
@@ -47,6 +62,8 @@ Task<Result<KeptRuns>> find_kept_runs(Repository& repository, Duration window) {
     CO_TRY(const auto last, co_await repository.read_point(number));
     runs[number] = last.header.base;
   }
+  CO_TRY(const PackRange packs, co_await packs_to_read(repository, runs, oldest.header.next_pack));
+  CO_TRY(co_await check_complete(repository, newest.header, packs));
   co_return runs;
 }
 

@@ -14,8 +14,11 @@ namespace {
 
 class Verifier {
  public:
-  Verifier(Repository& repository, VerifyDepth depth, OnProgress on_progress)
-      : repository_(repository), depth_(depth), on_progress_(std::move(on_progress)) {}
+  Verifier(Repository& repository, VerifyDepth depth, PackRange read_whole, OnProgress on_progress)
+      : repository_(repository),
+        depth_(depth),
+        read_whole_(read_whole),
+        on_progress_(std::move(on_progress)) {}
 
   /// Nothing if `prune` has changed so much that the verification must begin again.
   Task<Result<std::optional<Verification>>> run() {
@@ -96,8 +99,12 @@ class Verifier {
            std::ranges::any_of(repository_.points(), is_missed);
   }
 
+  bool is_read_whole(const ListedPack& pack) const {
+    return pack.name.number >= read_whole_.first && pack.name.first() < read_whole_.end;
+  }
+
   Task<Contents> read_pack(ListedPack pack) {
-    if (depth_ != VerifyDepth::every_byte) co_return co_await repository_.read_contents(pack);
+    if (!is_read_whole(pack)) co_return co_await repository_.read_contents(pack);
     CO_TRY(backup::PackPart whole, co_await repository_.read_whole(pack));
     std::vector<backup::Extent> extents;
     for (auto& [extent, batches] : whole.extents) extents.push_back(std::move(extent));
@@ -111,7 +118,7 @@ class Verifier {
     for (auto row = packs_.lower_bound(number);
          row != packs_.end() && some.size() < requests_at_once && bytes < bytes_at_once; ++row) {
       some.push_back(row->second);
-      if (depth_ == VerifyDepth::every_byte) bytes += row->second.bytes;
+      if (is_read_whole(row->second)) bytes += row->second.bytes;
     }
     return some;
   }
@@ -259,6 +266,7 @@ class Verifier {
 
   Repository& repository_;
   VerifyDepth depth_;
+  PackRange read_whole_;
   OnProgress on_progress_;
   Verification result_;
   std::map<std::uint64_t, ListedPack> packs_, read_;
@@ -270,19 +278,29 @@ class Verifier {
   std::set<backup::CopyId> explained_;
 };
 
-}  // namespace
-
-Task<Result<Verification>> verify(Repository& repository, VerifyDepth depth,
-                                  OnProgress on_progress) {
+Task<Result<Verification>> verify_in_passes(Repository& repository, VerifyDepth depth,
+                                            PackRange read_whole, OnProgress on_progress) {
   constexpr int most_passes = 3;
   for (int pass = 0; pass < most_passes; ++pass) {
-    Verifier verifier(repository, depth, on_progress);
+    Verifier verifier(repository, depth, read_whole, on_progress);
     CO_TRY(std::optional<Verification> found, co_await verifier.run());
     if (found) co_return *std::move(found);
   }
   co_return invalid(
       "`cairn backup prune` keeps deleting the points before they are verified; give it a longer "
       "--keep, or pause it");
+}
+
+}  // namespace
+
+Task<Result<Verification>> verify(Repository& repository, VerifyDepth depth,
+                                  OnProgress on_progress) {
+  const PackRange read_whole{.end = depth == VerifyDepth::every_byte ? UINT64_MAX : 0};
+  return verify_in_passes(repository, depth, read_whole, std::move(on_progress));
+}
+
+Task<Result<Verification>> verify_newest(Repository& repository, PackRange read_whole) {
+  return verify_in_passes(repository, VerifyDepth::newest_points, read_whole, {});
 }
 
 }  // namespace cairn::backup_client

@@ -231,10 +231,8 @@ TEST(BackupSweep, a_verification_finds_each_damaged_object_and_a_prune_hides_non
     const backup_client::Verification before = site.verify().value();
     EXPECT_TRUE(before.damaged_points > 0 || before.last_good.point < newest ||
                 !before.notes.empty());
-    // `prune` checks only the tables of contents, and reads the records when it merges their pack.
-    const auto pruned = site.prune();
-    const bool names_pack = pruned && !pruned->problems.empty();
-    EXPECT_TRUE(names_pack || site.verify().value().last_good.point == before.last_good.point);
+    static_cast<void>(site.prune());
+    EXPECT_EQ(site.verify().value().last_good.point, before.last_good.point);
   });
 }
 

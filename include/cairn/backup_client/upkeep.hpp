@@ -33,6 +33,14 @@ struct Verification {
 runtime::Task<Result<Verification>> verify(Repository& repository, VerifyDepth depth,
                                            OnProgress on_progress = {});
 
+/// Pack numbers, from `first` up to but excluding `end`.
+struct PackRange {
+  std::uint64_t first = 0, end = 0;
+};
+
+/// With the depth newest_points, but it reads every byte of the packs in the range.
+runtime::Task<Result<Verification>> verify_newest(Repository& repository, PackRange read_whole);
+
 struct PruneOptions {
   Duration window = std::chrono::days(7);
   backup::Erasure erasure = backup::Erasure::when_half_unused;
@@ -48,7 +56,8 @@ struct Pruned {
   std::vector<std::string> problems = {};  // packs that are kept because they are damaged
 };
 
-/// Deletes nothing while the newest points lack a pack.
+/// Deletes nothing while the newest points lack a pack, or need a corrupt one that a point to be
+/// deleted does without.
 runtime::Task<Result<Pruned>> prune(Repository& repository, PruneOptions options);
 
 }  // namespace cairn::backup_client
