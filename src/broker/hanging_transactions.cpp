@@ -6,6 +6,7 @@
 #include <cairn/broker/hanging_transactions.hpp>
 #include <cairn/coordinator/marker_writer.hpp>
 #include <cairn/partition/partition_table.hpp>
+#include <cairn/protocol/commit_epoch_tag.hpp>
 #include <cairn/protocol/messages/describe_transactions.hpp>
 #include <cairn/protocol/messages/list_transactions.hpp>
 #include <cairn/transaction/probe_ids.hpp>
@@ -65,7 +66,7 @@ Task<Result<std::vector<Description>>> describe_at(Broker& broker, const metadat
     for (const std::string& id : ids)
       described.transaction_states.push_back(broker.transactions.describe(id));
   } else {
-    protocol::DescribeTransactionsRequest wanted{.transactional_ids = ids};
+    auto wanted = protocol::describe_with_commit_epochs(ids);
     CO_TRY(described, co_await call_broker(broker, whom, std::move(wanted)));
   }
   if (described.transaction_states.size() != ids.size())
@@ -74,11 +75,11 @@ Task<Result<std::vector<Description>>> describe_at(Broker& broker, const metadat
 }
 
 /// A transactional ID of each partition of `__transaction_state` that the broker leads.
-std::vector<std::string> ids_led_by(BrokerId broker, const Leaders& leaders) {
-  std::vector<std::string> ids = transaction::probe_ids(static_cast<std::int32_t>(leaders.size()));
+std::vector<std::string> ids_led_by(BrokerId broker, const Leaders& leaders,
+                                    std::span<const std::string> ids) {
   std::vector<std::string> led;
   for (std::size_t i = 0; i < leaders.size(); ++i) {
-    if (leaders[i].first == broker) led.push_back(std::move(ids[i]));
+    if (leaders[i].first == broker) led.push_back(ids[i]);
   }
   return led;
 }
@@ -118,10 +119,12 @@ Task<Result<std::vector<Statement>>> question(Broker& broker, const metadata::Br
       co_return fail(description.error_code, "lookup failed");
     const auto state = transaction::state_named(description.transaction_state);
     if (!state) co_return fail(ErrorCode::unknown_server_error, "unknown transaction state");
-    statements.push_back({.state = *state,
-                          .producer = {ProducerId(description.producer_id),
-                                       ProducerEpoch(description.producer_epoch)},
-                          .lists_partition = lists(description, partition)});
+    statements.push_back(
+        {.state = *state,
+         .producer = {ProducerId(description.producer_id),
+                      ProducerEpoch(description.producer_epoch)},
+         .lists_partition = lists(description, partition),
+         .has_commit_raised_epoch = protocol::has_commit_raised_epoch(description)});
   }
   co_return statements;
 }
@@ -172,9 +175,10 @@ Task<> HangingTransactions::end(Broker& broker, Late late) {
   const auto& [open, seen] = late;
   const auto image = broker.image();
   const auto queried = coordinators(*image);
+  const auto all_probes = transaction::probe_ids(static_cast<std::int32_t>(queried.size()));
   std::vector<Statement> statements;
   for (const auto& [id, whom] : image->brokers) {
-    const std::vector<std::string> probes = ids_led_by(id, queried);
+    const std::vector<std::string> probes = ids_led_by(id, queried, all_probes);
     if (probes.empty()) continue;
     if (!co_await confirm_coordinator(broker, whom, probes)) co_return;
     const auto described = co_await question(broker, whom, open.partition, open.producer);

@@ -86,7 +86,8 @@ std::optional<machine::Outcome> end_of(const OpenTransaction& open) {
     statements.push_back(
         {.state = state.value_or(transaction::State::ongoing),
          .producer = {owner.producer, owner.epoch},
-         .lists_partition = std::ranges::count(owner.partitions, open.partition) > 0});
+         .lists_partition = std::ranges::count(owner.partitions, open.partition) > 0,
+         .has_commit_raised_epoch = owner.has_commit_raised_epoch});
   }
   const ProducerEpoch epoch(static_cast<std::int16_t>(open.producer.epoch));
   return transaction::end_of_hanging({open.producer.id, epoch}, statements);

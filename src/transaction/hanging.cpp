@@ -11,8 +11,9 @@ std::optional<Outcome> end_of_hanging(const Producer& open, std::span<const Stat
   };
   if (std::ranges::any_of(statements, will_end)) return std::nullopt;
   // The epoch shows that this very transaction was committed, and that its marker was lost.
+  // Before transaction version 2, the next epoch belongs to the producer's next session instead.
   const auto has_committed = [&open](const Statement& one) {
-    return one.state == State::complete_commit && one.producer.id == open.id &&
+    return one.has_commit_raised_epoch && one.producer.id == open.id &&
            one.producer.epoch == open.epoch + 1;
   };
   return std::ranges::any_of(statements, has_committed) ? Outcome::commit : Outcome::abort;

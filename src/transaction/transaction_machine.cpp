@@ -7,6 +7,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/base/required.hpp>
+#include <cairn/protocol/commit_epoch_tag.hpp>
 #include <cairn/transaction/transaction_machine.hpp>
 
 namespace cairn::transaction {
@@ -250,6 +251,9 @@ protocol::DescribeTransactionsResponse::TransactionState TransactionMachine::des
   described.transaction_start_time_ms = known->started;
   described.producer_id = known->producer.id.value();
   described.producer_epoch = known->producer.epoch.value();
+  if (known->state == State::complete_commit && known->rule == record::EpochRule::raised) {
+    described.unknown_tags.push_back({protocol::commit_epoch_tag, {}});
+  }
   for (const TopicPartition& partition : known->partitions) {
     if (described.topics.empty() || described.topics.back().topic != partition.topic) {
       described.topics.emplace_back().topic = partition.topic;

@@ -46,6 +46,8 @@ struct TransactionDescription {
   std::chrono::milliseconds timeout{};
   std::int64_t started = no_timestamp;  // ms since 1970, while one is open
   Partitions partitions;                // those that have no marker yet
+  /// Its state is CompleteCommit, in transaction version 2. Only Cairn reports this.
+  bool has_commit_raised_epoch = false;
 };
 
 /// A producer with a producer id, as a partition's log knows it.

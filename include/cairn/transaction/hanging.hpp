@@ -16,7 +16,8 @@ namespace cairn::transaction {
 struct Statement {
   State state = State::empty;
   Producer producer{};
-  bool lists_partition = false;  // as part of the transaction
+  bool lists_partition = false;          // as part of the transaction
+  bool has_commit_raised_epoch = false;  // the state is complete_commit, in transaction version 2
 };
 
 /// The outcome to write in the partition; empty if the coordinator will end the transaction.

@@ -4,6 +4,7 @@
 
 #include <cairn/base/mutant.hpp>
 #include <cairn/client/undecided_offsets.hpp>
+#include <cairn/protocol/commit_epoch_tag.hpp>
 #include <cairn/protocol/messages/describe_producers.hpp>
 #include <cairn/protocol/messages/describe_transactions.hpp>
 #include <cairn/protocol/messages/init_producer_id.hpp>
@@ -79,16 +80,19 @@ void add_leaderless(const TopicMetadata& states, Untold& untold) {
   }
 }
 
-/// Whether the listing is complete: every __transaction_state partition kept its leader, and that
-/// leader responded.
-bool is_whole(const TopicMetadata& before, const TopicMetadata& after, const Untold& untold) {
+bool has_same_leaders(const TopicMetadata& before, const TopicMetadata& after) {
   const auto leader_of = [](const PartitionMetadata& partition) {
     return std::pair(partition.leader, partition.leader_epoch);
   };
+  return std::ranges::equal(before.partitions, after.partitions, {}, leader_of, leader_of);
+}
+
+/// Whether the listing is complete: every __transaction_state partition kept its leader, and that
+/// leader responded.
+bool is_whole(const TopicMetadata& before, const TopicMetadata& after, const Untold& untold) {
   const bool is_known = after.error == ErrorCode::none ||
                         after.error == ErrorCode::unknown_topic_or_partition;  // no IDs exist yet
-  return is_known &&
-         std::ranges::equal(before.partitions, after.partitions, {}, leader_of, leader_of) &&
+  return is_known && has_same_leaders(before, after) &&
          std::ranges::none_of(after.partitions, [&](const PartitionMetadata& partition) {
            return partition.leader == no_broker || untold.contains(partition.leader);
          });
@@ -97,16 +101,18 @@ bool is_whole(const TopicMetadata& before, const TopicMetadata& after, const Unt
 TransactionDescription to_description(
     const protocol::DescribeTransactionsResponse::TransactionState& reported,
     BrokerId coordinator) {
-  TransactionDescription out{.id = reported.transactional_id,
-                             .error = reported.error_code,
-                             .message = meaning_of(reported.error_code),
-                             .coordinator = coordinator,
-                             .producer = ProducerId(reported.producer_id),
-                             .epoch = ProducerEpoch(reported.producer_epoch),
-                             .state = reported.transaction_state,
-                             .timeout = milliseconds(reported.transaction_timeout_ms),
-                             .started = reported.transaction_start_time_ms,
-                             .partitions = {}};
+  TransactionDescription out{
+      .id = reported.transactional_id,
+      .error = reported.error_code,
+      .message = meaning_of(reported.error_code),
+      .coordinator = coordinator,
+      .producer = ProducerId(reported.producer_id),
+      .epoch = ProducerEpoch(reported.producer_epoch),
+      .state = reported.transaction_state,
+      .timeout = milliseconds(reported.transaction_timeout_ms),
+      .started = reported.transaction_start_time_ms,
+      .partitions = {},
+      .has_commit_raised_epoch = protocol::has_commit_raised_epoch(reported)};
   for (const auto& topic : reported.topics) {
     for (const std::int32_t index : topic.partitions) {
       out.partitions.push_back({topic.topic, PartitionIndex(index)});
@@ -121,22 +127,30 @@ TransactionDescription to_description(
 Task<Result<TransactionListings>> Admin::list_transactions(TransactionFilter filter) {
   auto& cluster = state_->cluster;
   const Instant deadline = cluster.api_deadline();
-  CO_TRY(co_await cluster.refresh(deadline));
-  CO_TRY(const auto before, co_await describe_topics({state_topic}));
-  TransactionListings out;
-  std::vector<Task<>> queries;
-  for (const auto& [id, node] : cluster.metadata().brokers()) {
-    queries.push_back(list_of(cluster, id, filter, deadline, out));
+  for (Backoff backoff(cluster.options());;) {
+    CO_TRY(co_await cluster.refresh(deadline));
+    CO_TRY(const auto before, co_await describe_topics({state_topic}));
+    TransactionListings out;
+    std::vector<Task<>> queries;
+    for (const auto& [id, node] : cluster.metadata().brokers()) {
+      queries.push_back(list_of(cluster, id, filter, deadline, out));
+    }
+    co_await runtime::do_all(cluster.shard().context(), std::move(queries));
+    for (const auto& [broker, error] : out.untold) {  // a permanent error fails the whole call
+      if (!passes(error.code)) co_return std::unexpected(error);
+    }
+    CO_TRY(const auto after, co_await describe_topics({state_topic}));
+    // A partition that has moved between two responses is in neither of them.
+    if (out.untold.empty() && !has_same_leaders(before.front(), after.front())) {
+      if (co_await cluster.pause(backoff, deadline)) continue;
+      co_return fail(ErrorCode::coordinator_not_available,
+                     "the transaction coordinators keep moving");
+    }
+    out.is_whole = is_whole(before.front(), after.front(), out.untold);
+    add_leaderless(after.front(), out.untold);
+    std::ranges::sort(out.all, {}, &TransactionListing::id);
+    co_return out;
   }
-  co_await runtime::do_all(cluster.shard().context(), std::move(queries));
-  for (const auto& [broker, error] : out.untold) {  // a permanent error fails the whole call
-    if (!passes(error.code)) co_return std::unexpected(error);
-  }
-  CO_TRY(const auto after, co_await describe_topics({state_topic}));
-  out.is_whole = is_whole(before.front(), after.front(), out.untold);
-  add_leaderless(after.front(), out.untold);
-  std::ranges::sort(out.all, {}, &TransactionListing::id);
-  co_return out;
 }
 
 Task<Result<std::vector<TransactionDescription>>> Admin::describe_transactions(
@@ -146,8 +160,7 @@ Task<Result<std::vector<TransactionDescription>>> Admin::describe_transactions(
     CO_TRY(const BrokerId coordinator,
            co_await state_->cluster.find_coordinator(CoordinatorKind::transaction, id,
                                                      state_->cluster.api_deadline()));
-    protocol::DescribeTransactionsRequest request;
-    request.transactional_ids.push_back(id);
+    auto request = protocol::describe_with_commit_epochs({id});
     const auto error_in = [](const protocol::DescribeTransactionsResponse& response) {
       return response.transaction_states.empty() ? ErrorCode::none
                                                  : response.transaction_states.front().error_code;

@@ -7,6 +7,7 @@ import pytest
 from fault_shim import SHIM, FaultyDisk, preloaded
 from left_open import Producer, repeat
 from node_metrics import metric
+from transaction_wire import Owner
 from waiting import wait_for_records, wait_until
 from wire import END_TXN, string
 
@@ -34,6 +35,64 @@ def test_a_transaction_that_no_coordinator_knows_is_aborted(node, cli, shards):
     wait_for_records(lambda: committed(cli) == ["later"], "only the record behind the transactions")
 
 
+def end_with_version_1(producer, owner, commits):
+    def end():
+        response = producer.client.call(END_TXN, 1, string("a") + struct.pack(">qh?", *owner, commits))
+        return response.number("i"), response.number("h")
+    assert repeat(lambda: end()[1:]) == (0,)
+
+
+def lose_last_marker(node, cli):
+    """Leaves only the first batch in the partition."""
+    cli("produce", "t", stdin="later\n")
+    wait_for_records(lambda: "later" in committed(cli), "the marker")
+    node.stop()
+    segment, = (node.directory / "data/t-0").glob("*.log")
+    content = segment.read_bytes()
+    segment.write_bytes(content[:12 + int.from_bytes(content[8:12])])
+    for index in segment.parent.glob("*.txnindex"):
+        index.unlink()
+    node.start()
+
+
+def end_hanging(node, cli, ender):
+    if ender == "command":
+        wait_until(lambda: cli.attempt("transaction", "abort", "--topic", "t", "--partition", 0, "--start-offset", 0).returncode == 0,
+                   "the end of the transaction")
+    else:
+        node.stop()
+        node.settings["transaction.max.timeout.ms"] = SHORT_TIMEOUT_MS
+        node.start()
+    cli("produce", "t", stdin="last\n")
+    return wait_for_records(lambda: "last" in (values := committed(cli)) and values, "the record behind the transaction")
+
+
+@pytest.mark.parametrize("ender", ["command", "leader"])
+def test_a_commit_of_transaction_version_2_survives_the_loss_of_its_marker(node, cli, ender):
+    cli("topic", "create", "t")
+    owner = Owner(node.bootstrap, "a")
+    assert owner.write("t", b"committed")[0] == 0
+    assert owner.end(commits=True) == 0
+    wait_until(lambda: "CompleteCommit" in cli("transaction", "list"), "the commit")
+    lose_last_marker(node, cli)
+    assert end_hanging(node, cli, ender) == ["committed", "last"]
+
+
+@pytest.mark.parametrize("ender", ["command", "leader"])
+def test_a_commit_of_an_older_clients_next_session_does_not_decide_a_hanging_transaction(node, cli, ender):
+    cli("topic", "create", "t")
+    cli("topic", "create", "other")
+    producer = Producer(node.bootstrap)
+    for topic, commits in (("t", False), ("other", True)):
+        owner = producer.own("a")
+        producer.add("a", owner, topic, 0)
+        producer.write("a", owner, topic, 0, [b"value"])
+        end_with_version_1(producer, owner, commits)
+    wait_until(lambda: "CompleteCommit" in cli("transaction", "list"), "the second transaction's end")
+    lose_last_marker(node, cli)
+    assert end_hanging(node, cli, ender) == ["last"]
+
+
 @pytest.mark.cluster(size=3, start=False)
 def test_a_commit_survives_a_long_outage_and_a_slow_start_of_its_coordinator(cluster, cli, folder):
     leader, _, coordinator = cluster.nodes
@@ -47,11 +106,7 @@ def test_a_commit_survives_a_long_outage_and_a_slow_start_of_its_coordinator(clu
     producer.add("a", owner, "t", 0)
     Producer(leader.bootstrap).write("a", owner, "t", 0, [b"committed"])
     leader.stop()
-
-    def commit():
-        response = producer.client.call(END_TXN, 1, string("a") + struct.pack(">qh?", *owner, True))
-        return response.number("i"), response.number("h")
-    assert repeat(lambda: commit()[1:]) == (0,)
+    end_with_version_1(producer, owner, commits=True)
     coordinator.kill()
 
     leader.settings["transaction.max.timeout.ms"] = SHORT_TIMEOUT_MS

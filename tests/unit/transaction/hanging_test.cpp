@@ -24,12 +24,17 @@ TEST(HangingTransaction, is_aborted_if_no_coordinator_knows_its_producer) {
 
 // [KAFKA-20716]
 TEST(HangingTransaction, is_committed_if_its_marker_was_lost_M8) {
-  const Statement lost[] = {{State::complete_commit, next, false}};
+  const Statement lost[] = {{State::complete_commit, next, false, true}};
   EXPECT_EQ(end_of_hanging(open, lost), Outcome::commit);
-  const Statement later[] = {{State::complete_commit, {open.id, ProducerEpoch(5)}, false}};
+  const Statement later[] = {{State::complete_commit, {open.id, ProducerEpoch(5)}, false, true}};
   EXPECT_EQ(end_of_hanging(open, later), Outcome::abort) << "that was another transaction";
   const Statement aborted[] = {{State::complete_abort, next, false}};
   EXPECT_EQ(end_of_hanging(open, aborted), Outcome::abort);
+}
+
+TEST(HangingTransaction, is_not_committed_by_the_next_session_of_an_older_client) {
+  const Statement restarted[] = {{State::complete_commit, next, false, false}};
+  EXPECT_EQ(end_of_hanging(open, restarted), Outcome::abort);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // DescribeTransactions (key 65), version 0 (KIP-664): transactions that this broker coordinates.
 #include <cairn/coordinator/transaction_coordinator.hpp>
+#include <cairn/protocol/commit_epoch_tag.hpp>
 
 #include "handlers/admin/admin.hpp"
 
@@ -12,6 +13,8 @@ runtime::Task<protocol::DescribeTransactionsResponse> handle(
   for (const std::string& id : request.transactional_ids) {
     if (!id.empty()) {
       response.transaction_states.push_back(broker.transactions.describe(id));
+      if (!protocol::has_tag(request.unknown_tags, protocol::commit_epoch_tag))
+        response.transaction_states.back().unknown_tags = {};
     } else {
       response.transaction_states.emplace_back().error_code = ErrorCode::invalid_request;
     }
