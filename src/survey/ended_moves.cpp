@@ -28,7 +28,7 @@ void add_suspects(diagnosis::ClusterStatus& status, client::TopicMetadata& topic
 
 }  // namespace
 
-runtime::Task<> settle_ended_moves(diagnosis::ClusterStatus& status, client::Admin& admin) {
+runtime::Task<bool> settle_ended_moves(diagnosis::ClusterStatus& status, client::Admin& admin) {
   Suspects suspects;
   std::vector<std::string> names;
   for (client::TopicMetadata& topic : status.topics) {
@@ -36,16 +36,28 @@ runtime::Task<> settle_ended_moves(diagnosis::ClusterStatus& status, client::Adm
     add_suspects(status, topic, suspects);
     if (suspects.size() > before) names.push_back(topic.name);
   }
-  if (names.empty() || status.is_as_last_known()) co_return;
+  if (names.empty() || status.is_as_last_known()) co_return false;
   const auto topics = co_await admin.describe_topics(std::move(names));
-  if (!topics) co_return;
+  if (!topics) co_return false;
   for (const client::TopicMetadata& topic : *topics) {
     for (const client::PartitionMetadata& now : topic.partitions) {
       const auto found = suspects.find({topic.name, now.index});
-      if (found != suspects.end() && now.replicas.size() < found->second->replicas.size())
-        *found->second = now;
+      if (found == suspects.end() || now.replicas.size() >= found->second->replicas.size())
+        continue;
+      *found->second = now;
+      suspects.erase(found);
     }
   }
+  co_return !suspects.empty();
+}
+
+runtime::Task<> await_ended_moves(diagnosis::ClusterStatus& status, client::Admin& admin) {
+  using std::chrono::milliseconds;
+  for (Duration pause = milliseconds(15); pause < milliseconds(500); pause *= 2) {
+    if (!co_await settle_ended_moves(status, admin)) co_return;
+    if (!co_await admin.cluster().shard().clock().sleep_for(pause)) co_return;
+  }
+  co_await settle_ended_moves(status, admin);
 }
 
 }  // namespace cairn::survey

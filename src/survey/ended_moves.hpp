@@ -8,7 +8,11 @@
 
 namespace cairn::survey {
 
-/// Reads such partitions again. If that fails, they stay as they are.
-runtime::Task<> settle_ended_moves(diagnosis::ClusterStatus& status, client::Admin& admin);
+/// Reads such partitions again. If that fails, they stay as they are. Returns whether any may
+/// remain.
+runtime::Task<bool> settle_ended_moves(diagnosis::ClusterStatus& status, client::Admin& admin);
+/// The same, repeated for up to a second, because a broker learns of a move's end after the
+/// controller. A plan would take the extra replica for the partition's replication factor.
+runtime::Task<> await_ended_moves(diagnosis::ClusterStatus& status, client::Admin& admin);
 
 }  // namespace cairn::survey

@@ -326,7 +326,7 @@ Task<Result<Facts>> Surveyor::survey_balance() {
                    "the Describe and DescribeConfigs permissions on the cluster are required");
   }
   CO_TRY(co_await add_quorum_and_moves(facts.status, controller_admin_));
-  co_await settle_ended_moves(facts.status, admin_);
+  co_await await_ended_moves(facts.status, admin_);
   std::vector<Task<>> brokers;
   for (const client::BrokerNode& broker : facts.status.cluster.brokers) {
     facts.brokers[broker.id] = {};
