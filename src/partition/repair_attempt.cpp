@@ -215,6 +215,7 @@ Task<Result<RepairAttempt::Outcome>> RepairAttempt::compare_gap(storage::Corrupt
   }
   log_.damage().forget(range.first, range.next);
   log_.damage().note_compacted();
+  if (!is_shared) co_return Lost{};
   co_return NotCorrupt{};
 }
 

@@ -23,10 +23,12 @@ class RepairAttempt {
   };
   /// The range is valid by now, or no other replica has anything better.
   struct NotCorrupt {};
+  /// No replica has the missing records, so the gap stays.
+  struct Lost {};
   struct NeedsRebuild {
     Offset from;
   };
-  using Outcome = std::variant<Patched, NotCorrupt, NeedsRebuild>;
+  using Outcome = std::variant<Patched, NotCorrupt, Lost, NeedsRebuild>;
 
   RepairAttempt(runtime::Shard& shard, runtime::Network& network,
                 const config::ServerConfig& config, const metadata::Image& image,

@@ -198,6 +198,10 @@ Task<Result<std::optional<Offset>>> Repairs::patch_all(std::shared_ptr<Partition
     } else if (const auto* patched = std::get_if<RepairAttempt::Patched>(&*outcome)) {
       note_repaired(*partition, patched_,
                     fmt::format("patched offsets {} to {}", range.first, patched->next - 1));
+    } else if (std::holds_alternative<RepairAttempt::Lost>(*outcome)) {
+      record_repair_event(
+          shard_, *partition, event_code::records_lost,
+          fmt::format("no replica has offsets {} to {}", range.first, range.next - 1));
     } else if (partition->log().damage().range_at(range.next - 1) == range) {
       result = fail(ErrorCode::offset_not_available, "the log changed during its repair");
     } else {

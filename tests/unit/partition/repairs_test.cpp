@@ -217,6 +217,9 @@ TEST_F(RepairsTest, the_only_in_sync_replica_accepts_a_gap_once_no_other_can_hav
   stage.world().run_for(30s);
   EXPECT_TRUE(scrub().empty());
   EXPECT_TRUE(rebuilt_from.empty());
+  const std::vector<HistoryEvent> events = stage.process().shard().history().events();
+  EXPECT_EQ(std::ranges::count(events, event_code::records_lost, &HistoryEvent::code), 1);
+  EXPECT_EQ(std::ranges::count(events, event_code::replica_repaired, &HistoryEvent::code), 0);
 }
 
 TEST_F(RepairsTest, keeps_a_gap_while_an_in_sync_replica_ends_before_it) {
