@@ -63,7 +63,8 @@ void PartitionTable::admit(const std::shared_ptr<Partition>& partition) {
   const storage::PartitionLog& log = partition->log();
   if (log.damage().first_to_repair()) replication_->repairs().submit(partition);
   if (log.damage().loss()) {
-    std::string detail = fmt::format("records from offset {} on may be missing", log.log_end());
+    std::string detail =
+        fmt::format("records may be missing, and the log ends at offset {}", log.log_end());
     shard_.record(replica_event(*partition, static_config_.node_id, event_code::records_lost,
                                 std::move(detail)));
   }

@@ -92,6 +92,7 @@ runtime::Task<Result<>> CleanedSegment::finish(std::vector<log::AbortedTransacti
   indexes_->offsets_written = indexes_->offsets.entries();
   indexes_->times_written = indexes_->times.entries();
   indexes_->aborted_written = indexes_->aborted.size();
+  segment_->aborted_sum.expected = TransactionIndexSum::of(indexes_->aborted);
   segment_->indexes_synced = segment_->entry_synced = true;
   co_return Result<>();
 }

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a cleaned segment takes the place of those it was made from. Readers that hold an old
 // segment's open file go on with it; those that do not find it marked and look again.
+#include <algorithm>
+
 #include <cairn/base/mutant.hpp>
 
 #include "cleaner_run.hpp"
 #include "log/current_settings.hpp"
 #include "log/lost_segment.hpp"
+#include "log/transaction_index_sums.hpp"
 
 namespace cairn::storage {
 
@@ -29,6 +32,9 @@ runtime::Task<Result<>> CleaningRun::swap_in(const Segments& group, CleanedSegme
   CO_TRY(co_await log_->replace_segments(group, cleaned.segment(), unchanged, rename));
   CO_TRY(co_await remove_old_files(group));
   CO_TRY(log_->usable());
+  if (std::ranges::any_of(group, &Segment::has_transaction_index)) {
+    CO_TRY(co_await write_transaction_index_sums(environment_.disk, log_->files()));
+  }
   co_return co_await update_segment_list(environment_.disk, log_->files());
 }
 

@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::string_view remote_cache = "remote-log-index-cache";
 
-/// An only copy marks no loss, because no election depends on it. The diagnosis must still show it.
+/// The diagnosis of an only copy names this cause, because the saved files may have its records.
 HistoryEvent journal_loss(const TopicPartition& partition) {
   return {.kind = EventKind::replication,
           .code = event_code::records_lost,

@@ -9,6 +9,7 @@
 #include "recovery/producer_tail.hpp"
 #include "segment.hpp"
 #include "segment_walk.hpp"
+#include "transaction_index_sums.hpp"
 
 namespace cairn::storage {
 
@@ -109,7 +110,8 @@ runtime::Task<Result<>> LogFiles::rebuild_aborted(std::shared_ptr<Segment> segme
     break;
   }
   std::vector<log::AbortedTransaction> aborted;
-  const std::vector<std::shared_ptr<Segment>> segments = segments_;
+  const Segments segments(segments_.begin() + static_cast<std::ptrdiff_t>(index_of(from)),
+                          segments_.end());
   for (const auto& one : segments) {
     if (one->base_offset > segment->base_offset) break;
     const std::function<bool(const record::BatchView&)> apply = [&](const auto& batch) {
@@ -130,6 +132,7 @@ runtime::Task<Result<>> LogFiles::rebuild_aborted(std::shared_ptr<Segment> segme
   indexes->aborted_unchecked.clear();
   segment->stale_index_files = true;
   segment->transactions_lost = false;
+  segment->aborted_sum.expected = TransactionIndexSum::of(indexes->aborted);
   co_return Result<>();
 }
 
@@ -183,6 +186,7 @@ runtime::Task<Result<>> LogFiles::write_snapshot(const log::ProducerState& produ
 
 runtime::Task<Result<>> LogFiles::write_scan_start(const log::ProducerState& producers) {
   CO_TRY(co_await active().spill(directory_, Durability::synced));
+  CO_TRY(co_await update_transaction_index_sums(environment_.disk, *this));
   CO_TRY(co_await write_snapshot(producers));
   co_await drop_stray_snapshots();
   co_return Result<>();

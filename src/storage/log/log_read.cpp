@@ -5,6 +5,7 @@
 #include <cairn/record/record.hpp>
 
 #include "log_reader.hpp"
+#include "lost_segment.hpp"
 #include "segment_inspection.hpp"
 
 namespace cairn::storage {
@@ -218,11 +219,13 @@ runtime::Task<Result<LogSlice>> LogReader::read(const LogRead& request) {
     for (Offset offset = request.offset;;) {
       if (offset >= bound) co_return slice;
       const auto span = co_await locate(offset, bound, request.bound);
+      if (!span && co_await has_lost_segment(log_, offset, span.error())) break;
       if (!span && !cut_meanwhile() && !look_again(span.error())) co_return failed(span.error());
       if (!span) break;
       const Result<Found> found = co_await read_span(request, *span, slice);
       // Cut, or retention or the cleaner took the segment: look again at what there is then.
       if (cut_meanwhile() || span->segment->gone()) break;
+      if (!found && co_await has_lost_segment(log_, offset, found.error())) break;
       if (!found) co_return failed(found.error());
       if (*found == Found::batches) co_return slice;
       const Result<Offset> next = co_await continue_after(request, *span, offset, *found);

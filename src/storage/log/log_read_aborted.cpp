@@ -3,6 +3,8 @@
 // entry from its file is compared with the batches that it names before its first use.
 #include <algorithm>
 
+#include <cairn/record/control.hpp>
+
 #include "log_reader.hpp"
 
 namespace cairn::storage {
@@ -26,7 +28,9 @@ runtime::Task<bool> contradicts_entry(PartitionLog& log, log::AbortedTransaction
   }
   const bool is_own = batch->is_transactional() && batch->producer_id() == entry.producer_id;
   if (!is_own || batch->base_offset() != offset) co_return true;
-  co_return (which == NamedBatch::marker && !batch->is_control());
+  if (which == NamedBatch::first) co_return false;
+  const auto marker = record::parse_marker_batch(*batch);
+  co_return (!marker || marker->type != record::ControlType::abort);
 }
 
 /// Checks the entries that a read of [from, upper_bound) gets. False if one is corrupt.
@@ -50,6 +54,18 @@ runtime::Task<bool> check_aborted(PartitionLog& log, std::shared_ptr<SegmentInde
   co_return true;
 }
 
+/// For a segment that has lost both its batches and its aborts. The outcome of a transaction that
+/// was open at its start is unknown, so a read below `upper_bound` must not include one.
+runtime::Task<Result<>> require_no_open_transaction(LogFiles& files, Offset base,
+                                                    Offset upper_bound) {
+  CO_TRY(const auto producers, co_await files.producers_at(base));
+  for (const log::ProducerEntry& producer : producers) {
+    if (producer.transaction_first_offset.value_or(upper_bound) >= upper_bound) continue;
+    co_return fail(ErrorCode::corrupt_message, "the outcome of a transaction is in a lost segment");
+  }
+  co_return Result<>();
+}
+
 }  // namespace
 
 runtime::Task<Result<std::vector<log::AbortedTransaction>>> LogReader::aborted(Offset from,
@@ -65,6 +81,12 @@ runtime::Task<Result<std::vector<log::AbortedTransaction>>> LogReader::aborted(O
     CO_TRY(auto indexes, co_await segments[i]->indexes(files_.directory()));
     const bool is_valid = co_await check_aborted(log_, indexes, from, upper_bound);
     if (!is_valid) segments[i]->transactions_lost = true;
+    if (segment.transactions_lost && segment.size == 0 && segment.rolled) {
+      if (segment.base_offset > from) {
+        CO_TRY(co_await require_no_open_transaction(files_, segment.base_offset, upper_bound));
+      }
+      continue;
+    }
     if (segment.transactions_lost) {
       CO_TRY(co_await files_.rebuild_aborted(segments[i]));
       CO_TRY(indexes, co_await segments[i]->indexes(files_.directory()));

@@ -78,7 +78,7 @@ runtime::Task<Result<std::int64_t>> age_of_segment(const PartitionLog& log, std:
   co_return std::max(own, later);
 }
 
-/// The closed segments with unchecked ends on whose ages or sizes a deletion would rest.
+/// The segments with unchecked ends or ages on whose ages or sizes a deletion would rest.
 LogFiles::Segments unchecked_segments(const PartitionLog& log, const log::Retention& retention) {
   const LogFiles::Segments& segments = log.files().segments();
   if (MUTANT("SEG12")) return {};
@@ -86,10 +86,20 @@ LogFiles::Segments unchecked_segments(const PartitionLog& log, const log::Retent
   const std::size_t closed = segments.size() - 1;
   const std::size_t end = counts_sizes ? closed : std::min(retention.segments, closed);
   LogFiles::Segments unchecked;
-  for (std::size_t i = log.files().index_of(log.log_start()); i < end; ++i) {
-    if (segments[i]->damage.has_unchecked_end) unchecked.push_back(segments[i]);
+  for (std::size_t i = log.files().index_of(log.log_start()); i < std::max(end, retention.segments);
+       ++i) {
+    if ((i < end && segments[i]->damage.has_unchecked_end) || needs_age_check(log, *segments[i]))
+      unchecked.push_back(segments[i]);
   }
   return unchecked;
+}
+
+runtime::Task<Result<>> check_segment(PartitionLog& log, std::shared_ptr<Segment> segment) {
+  if (segment->damage.has_unchecked_end && segment != log.files().segments().back()) {
+    CO_TRY(co_await check_segment_end(log, segment));
+  }
+  if (!needs_age_check(log, *segment)) co_return Result<>();
+  co_return co_await check_segment_age(log, std::move(segment));
 }
 
 /// An import may be larger than the disk, so it keeps no uploaded segment.
@@ -207,7 +217,7 @@ runtime::Task<Result<std::size_t>> PartitionLog::Retention::run_checked(Partitio
       unchecked = *std::move(pass.postponed_);
     }
     for (const auto& segment : unchecked) {
-      const Result<> checked = co_await check_segment_end(log, segment);
+      const Result<> checked = co_await check_segment(log, segment);
       if (checked) continue;
       if (checked.error().code == ErrorCode::offset_not_available) co_return std::size_t{0};
       CO_TRY(log.usable());

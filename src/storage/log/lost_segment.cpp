@@ -55,7 +55,8 @@ runtime::Task<Result<>> write_placeholder(runtime::Disk& disk, const LogFiles& f
 
 std::shared_ptr<Segment> placeholder_segment(const LogFiles& files, Offset base) {
   std::shared_ptr<Segment> empty = files.fresh_segment(base);
-  empty->entry_synced = empty->rolled = true;
+  empty->entry_synced = empty->rolled = empty->damage.is_placeholder = true;
+  empty->set_indexes(nullptr);  // its transaction index is read on first use
   return empty;
 }
 
@@ -82,6 +83,9 @@ runtime::Task<Result<>> replace_if_vanished(PartitionLog& log, std::shared_ptr<S
   const Offset base = segment->base_offset;
   const std::shared_ptr<Segment> empty = placeholder_segment(log.files(), base);
   empty->damage.was_only_copy = segment->damage.was_only_copy;
+  empty->has_transaction_index = segment->has_transaction_index;
+  empty->transactions_lost = segment->transactions_lost;
+  empty->aborted_sum = segment->aborted_sum;
   PartitionLog::Condition usable = [&] { return log.usable(); };
   PartitionLog::Step swap = [&] { return swap_in_placeholder(log, *segment); };
   LogFiles::Segments group{segment};
@@ -93,6 +97,13 @@ runtime::Task<Result<>> replace_if_vanished(PartitionLog& log, std::shared_ptr<S
                  empty->path(log.files().directory(), log::FileKind::segment), base, next - 1);
   if (log.environment().on_corruption) log.environment().on_corruption(log);
   co_return Result<>();
+}
+
+runtime::Task<bool> has_lost_segment(PartitionLog& log, Offset offset, Error error) {
+  if (!runtime::is_not_found(error) || !log.usable()) co_return false;
+  const std::shared_ptr<Segment> segment = log.files().segments()[log.files().index_of(offset)];
+  const Result<> replaced = co_await replace_if_vanished(log, segment);
+  co_return (replaced && segment->deleted);
 }
 
 log::SegmentList closed_segments(const LogFiles& files, std::optional<Offset> clean_point) {

@@ -37,4 +37,7 @@ runtime::Task<Result<>> update_segment_list(runtime::Disk& disk, const LogFiles&
 runtime::Task<Result<>> list_before_roll(runtime::Disk& disk, const LogFiles& files);
 runtime::Task<Result<>> remove_segment_list(runtime::Disk& disk, const LogFiles& files);
 
+/// After a read at `offset` has failed: whether that segment had vanished, and is now replaced.
+runtime::Task<bool> has_lost_segment(PartitionLog& log, Offset offset, Error error);
+
 }  // namespace cairn::storage

@@ -15,6 +15,7 @@
 #include "pending_append.hpp"
 #include "saved_start.hpp"
 #include "segment.hpp"
+#include "transaction_index_sums.hpp"
 
 namespace cairn::storage {
 
@@ -123,6 +124,8 @@ void PartitionLog::set_log_start(Offset offset) {
 
 bool PartitionLog::start_is_named() const {
   if (log_start_ == Offset(0)) return true;
+  // Unsaved leader epochs still begin in deleted segments, which recovery would report as lost.
+  if (epochs_.is_due() || durable_turn_.is_taken()) return false;
   // Retention drops segments before their files, and that of a tiered log keeps its start.
   return !options().tiering.is_enabled && !writer_.is_taken() && log_start_ <= files_.first_base();
 }
@@ -328,6 +331,7 @@ runtime::Task<Result<>> PartitionLog::roll_active(Offset base) {
   const bool last_chance = flushed() >= base || old->max_timestamp.timestamp == no_timestamp;
   Result<> made = co_await old->spill(files_.directory(),
                                       last_chance ? Durability::synced : Durability::written);
+  if (made) made = co_await update_transaction_index_sums(environment_.disk, files_);
   if (made) made = co_await old->trim(files_.directory());
   if (made) made = co_await files_.write_snapshot(producers_);
   if (made && files_.is_compacted()) made = co_await list_before_roll(environment_.disk, files_);
@@ -386,6 +390,7 @@ runtime::Task<Result<>> PartitionLog::spill_indexes() {
     }
     if (idle || segment.get() != &last || !last.open_file()) segment->drop_written_indexes();
   }
+  if (done) done = co_await update_transaction_index_sums(environment_.disk, files_);
   co_return done;
 }
 
@@ -407,6 +412,7 @@ runtime::Task<Result<>> PartitionLog::settle(Durability durability) {
   CO_TRY(co_await last->spill(
       files_.directory(),
       synced ? Durability::synced : index_durability(*last, environment_.limits)));
+  CO_TRY(co_await update_transaction_index_sums(environment_.disk, files_));
   CO_TRY(co_await last->trim(files_.directory()));
   if (synced && last->cuts.made != last->cuts.synced) {
     CO_TRY(co_await sync_apart(last));

@@ -62,7 +62,13 @@ runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> Segment::indexes(
 runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> Segment::read_indexes(
     std::string directory) {
   auto fresh = std::make_shared<SegmentIndexes>(base_offset);
-  if (size == 0) co_return fresh;
+  if (size == 0) {
+    // The aborts of a segment that has lost its batches still apply to earlier segments.
+    if (rolled) {
+      CO_TRY(co_await read_aborted(directory, *fresh));
+    }
+    co_return fresh;
+  }
   std::string name = path(directory, FileKind::offset_index);
   CO_TRY(const Bytes offsets, co_await runtime::read_file(environment_.disk, std::move(name)));
   name = path(directory, FileKind::time_index);
@@ -76,16 +82,22 @@ runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> Segment::read_indexes(
     co_return fail(ErrorCode::corrupt_message, "the time index is empty");
   }
   CO_TRY(co_await check_time_index_end(environment_, *this, directory, *fresh));
-  if (has_transaction_index) {
-    name = path(directory, FileKind::transaction_index);
-    CO_TRY(const Bytes aborted, co_await runtime::read_file(environment_.disk, std::move(name)));
-    CO_TRY(fresh->aborted, log::decode_transaction_index(aborted, base_offset));
-  }
+  CO_TRY(co_await read_aborted(directory, *fresh));
   fresh->offsets_written = fresh->offsets.entries();
   fresh->times_written = fresh->times.entries();
-  fresh->aborted_written = fresh->aborted.size();
-  fresh->aborted_unchecked.assign(fresh->aborted.size(), true);
   co_return fresh;
+}
+
+runtime::Task<Result<>> Segment::read_aborted(std::string directory, SegmentIndexes& into) {
+  if (!has_transaction_index) co_return Result<>();
+  std::string name = path(directory, FileKind::transaction_index);
+  CO_TRY(const Bytes aborted, co_await runtime::read_file(environment_.disk, std::move(name)));
+  CO_TRY(into.aborted, log::decode_transaction_index(aborted, base_offset));
+  if (!aborted_sum.expected.is_prefix_of(into.aborted)) transactions_lost = true;
+  if (!transactions_lost) aborted_sum.expected = TransactionIndexSum::of(into.aborted);
+  into.aborted_written = into.aborted.size();
+  into.aborted_unchecked.assign(into.aborted.size(), true);
+  co_return Result<>();
 }
 
 runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> Segment::rebuild_indexes(
@@ -107,15 +119,9 @@ runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> Segment::rebuild_indexes(
   scratch.finish_time_index();
   // The transaction index needs producer state to rebuild: recovery does that. What the file holds
   // is kept as long as it reads.
-  if (has_transaction_index) {
-    std::string name = path(directory, FileKind::transaction_index);
-    const auto aborted = co_await runtime::read_file(environment_.disk, std::move(name));
-    auto decoded = aborted ? log::decode_transaction_index(*aborted, base_offset)
-                           : std::unexpected(aborted.error());
-    if (decoded) scratch.indexes_->aborted = std::move(*decoded);
-    scratch.indexes_->aborted_unchecked.assign(scratch.indexes_->aborted.size(), true);
-    transactions_lost = !decoded;
-  }
+  const Result<> decoded = co_await read_aborted(directory, *scratch.indexes_);
+  transactions_lost = transactions_lost || !decoded;
+  scratch.indexes_->aborted_written = 0;
   indexes_synced = false;
   co_return scratch.indexes_;
 }
@@ -189,6 +195,7 @@ runtime::Task<Result<>> Segment::spill_aborted(const std::string& directory) {
     CO_TRY(co_await environment_.disk.sync_directory(directory));
   }
   held->aborted_written = held->aborted.size();
+  aborted_sum.expected = TransactionIndexSum::of(held->aborted);
   has_transaction_index = true;
   co_return Result<>();
 }
@@ -299,6 +306,10 @@ runtime::Task<Result<>> Segment::truncate(const std::string& directory, std::uin
     CO_TRY(co_await spill_one(path(directory, FileKind::transaction_index),
                               indexes_->aborted_written * log::AbortedTransaction::encoded_size, {},
                               Durability::synced));
+    if (!transactions_lost) {
+      aborted_sum.expected =
+          TransactionIndexSum::of(std::span(indexes_->aborted).first(indexes_->aborted_written));
+    }
   }
   // Batches behind the last time index entry may have larger timestamps.
   const auto last = indexes_->offsets.last();

@@ -18,6 +18,7 @@
 #include <cairn/storage/environment.hpp>
 #include <cairn/storage/log_operations.hpp>
 
+#include "transaction_index_sums.hpp"
 #include "zero_copy_state.hpp"
 
 namespace cairn::storage {
@@ -58,8 +59,10 @@ struct SegmentDamage {
   const char* kept_as = nullptr;
   /// The partition had no other replica when the segment was loaded, so no repair can be awaited.
   bool was_only_copy = false;
+  bool is_placeholder = false;       // see lost_segment.hpp
   bool is_age_confirmed = false;     // a batch has shown the time index's last timestamp
   bool has_unchecked_end = false;    // see segment_ends.hpp
+  bool has_unchecked_age = false;    // the same
   std::uint64_t doubtful_bytes = 0;  // at its end; they do not count for retention.bytes
 };
 
@@ -157,6 +160,10 @@ class Segment {
   bool gone() const { return deleted && !MUTANT("L33-swap-readers"); }
   bool has_transaction_index = false;
   bool transactions_lost = false;  // it was damaged: PartitionLog::rebuild_aborted() is due
+  /// Of the transaction index: what its file must begin with, and what the log's list says.
+  struct {
+    TransactionIndexSum expected, listed;
+  } aborted_sum;
   std::uint32_t bytes_since_index = 0;
   SegmentDamage damage;
   /// Ends that were cut off, and how many a sync has made durable: until they agree a power loss
@@ -168,6 +175,7 @@ class Segment {
 
  private:
   runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> read_indexes(std::string directory);
+  runtime::Task<Result<>> read_aborted(std::string directory, SegmentIndexes& into);
   runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> rebuild_indexes(std::string directory);
   runtime::Task<Result<>> find_indexed_timestamp(const std::string& directory);
   runtime::Task<Result<log::TimestampOffset>> last_indexed_time(std::string directory);

@@ -9,6 +9,7 @@
 #include <cairn/storage/unreadable_files.hpp>
 
 #include "log/saved_start.hpp"
+#include "log/transaction_index_sums.hpp"
 #include "recovery/faulty_file.hpp"
 #include "recovery/loss_marker.hpp"
 #include "recovery/set_aside.hpp"
@@ -52,7 +53,8 @@ runtime::Task<Result<>> write_readable_copy(runtime::Disk& disk, std::string pat
 /// The repair itself replaces indexes, producer snapshots and leader epochs, at the right moment.
 bool is_read_at_startup(std::string_view name) {
   return name == log::file_names::partition_metadata || name == log::segment_list_name ||
-         name == saved_start_name || name == log::backlog_marker;
+         name == saved_start_name || name == transaction_index_sums_name ||
+         name == log::backlog_marker;
 }
 
 class UnreadableFiles {

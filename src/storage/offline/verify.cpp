@@ -14,6 +14,7 @@
 #include "log/lost_segment.hpp"
 #include "log/saved_start.hpp"
 #include "log/segment_walk.hpp"
+#include "log/transaction_index_sums.hpp"
 #include "recovery/loss_marker.hpp"
 #include "recovery/rebuild_marker.hpp"
 #include "recovery/set_aside.hpp"
@@ -76,10 +77,10 @@ void PartitionCheck::sort_names() {
     if (!file) {
       const auto snapshot = log::parse_snapshot_file_name(name);
       if (snapshot) report.snapshot_end = std::max(report.snapshot_end, snapshot->end_offset);
-      const bool known = name == log::file_names::leader_epochs ||
-                         name == log::file_names::partition_metadata || name == "quorum-state" ||
-                         name == log::segment_list_name || name == saved_start_name ||
-                         name == log::backlog_marker || snapshot;
+      const bool known =
+          name == log::file_names::leader_epochs || name == log::file_names::partition_metadata ||
+          name == "quorum-state" || name == log::segment_list_name || name == saved_start_name ||
+          name == transaction_index_sums_name || name == log::backlog_marker || snapshot;
       if (name.ends_with(unfinished_suffix)) {
         say(name, Severity::note, "is left over from an interrupted run");
       } else if (parse_loss_marker(name)) {

@@ -12,6 +12,7 @@
 #include "log/backlog_marker.hpp"
 #include "log/log_truncation.hpp"
 #include "log/segment_walk.hpp"
+#include "log/transaction_index_sums.hpp"
 #include "missing_segments.hpp"
 #include "rebuild_marker.hpp"
 #include "recovery_checks.hpp"
@@ -62,6 +63,9 @@ runtime::Task<Result<std::shared_ptr<PartitionLog>>> PartitionLog::open(Environm
     Truncation truncation(*log);
     CO_TRY(co_await truncation.restart_at(log->log_start_));
   }
+  if (log->damage().loss()) {
+    CO_TRY(co_await restore_abort_markers(*log, recovery.take_indexed_aborts()));
+  }
   co_return log;
 }
 
@@ -97,6 +101,10 @@ runtime::Task<Result<LogState>> LogRecovery::run() {
         "ignoring a log start offset beyond the log end offset: partition={} start={} end={}",
         request_.partition, found_.start, found_.end);
     found_.start = files_.first_base();
+  }
+  if (!clean && request_.only_copy) {
+    indexed_aborts_ =
+        co_await read_indexed_aborts(environment_.disk, files_, request_.recovery_point);
   }
   if (!clean) {
     CO_TRY(co_await recover());
@@ -298,14 +306,24 @@ runtime::Task<Result<>> LogRecovery::read_segments() {
       segment->jitter_ms = log::roll_jitter(request_.options->roll, environment_.random());
       segment->entry_synced = request_.clean_shutdown;
       segment->rolled = segment->damage.has_unchecked_end = true;
+      segment->damage.has_unchecked_age = true;
       segment->damage.was_only_copy =
           request_.only_copy && request_.partition.topic != log::metadata_topic_name;
       segment->has_transaction_index = has_file(file->offset, FileKind::transaction_index);
       files_.add(std::move(segment));
     }
   }
-  MissingSegments missing(environment_, request_, files_, names_);
+  TransactionIndexSums sums;
+  if (names_.contains(transaction_index_sums_name)) {
+    CO_TRY(sums, co_await read_transaction_index_sums(environment_.disk, files_));
+  }
+  MissingSegments missing(environment_, request_, files_, names_, sums);
   CO_TRY(co_await missing.find(saved_epochs_, let_go_));
+  for (const auto& segment : files_.segments()) {
+    if (!segment->damage.is_placeholder) continue;
+    std::erase(orphans, log::file_name(segment->base_offset, FileKind::transaction_index));
+  }
+  assign_transaction_index_sums(files_, sums);
   if (names_.contains(unfinished_copy)) orphans.emplace_back(unfinished_copy);
   for (const std::string& name : orphans) {
     CO_TRY(co_await environment_.disk.remove(files_.path(name)));
@@ -365,8 +383,16 @@ runtime::Task<Result<>> LogRecovery::complete_epochs(std::optional<log::EpochCac
       !request_.clean_shutdown && request_.recovery_point <= files_.first_base();
   if (known || empty || all_scanned) co_return Result<>();
   epochs_.clear();
-  logging::warn("the leader epoch checkpoint is lost, rebuilding it from the batches: partition={}",
-                request_.partition);
+  if (saved) {
+    logging::info(
+        "rebuilding the leader epochs below a log start offset that was not saved: "
+        "partition={}",
+        request_.partition);
+  } else {
+    logging::warn(
+        "the leader epoch checkpoint is lost, rebuilding it from the batches: partition={}",
+        request_.partition);
+  }
   co_return co_await rebuild_epochs();
 }
 

@@ -13,6 +13,7 @@
 #include <cairn/storage/partition_log.hpp>
 
 #include "log/segment.hpp"
+#include "lost_aborts.hpp"
 
 namespace cairn::storage {
 
@@ -22,6 +23,8 @@ class LogRecovery {
 
   /// Once.
   runtime::Task<Result<LogState>> run();
+  /// After run(): what an only copy's transaction indexes listed before its recovery.
+  Aborts take_indexed_aborts() { return std::move(indexed_aborts_); }
 
  private:
   /// Where the scan of a segment begins.
@@ -84,6 +87,7 @@ class LogRecovery {
   std::set<Offset> let_go_;  // bases of .deleted segments
   Offset known_end_{0};      // below it all was flushed
   log::EpochCache epochs_, saved_epochs_;
+  Aborts indexed_aborts_;
   Offset next_offset_{0};
   Offset batches_end_{0};  // of those scanned; segments that were cleaned empty may follow
   Epoch epoch_ = no_epoch;

@@ -188,13 +188,18 @@ runtime::Task<Result<>> LogRecovery::yield_or_give_up() {
 runtime::Task<Result<bool>> LogRecovery::scan(std::shared_ptr<Segment> segment, ScanStart start) {
   segment->stale_index_files = true;
   if (segment->size == 0) {
-    segment->set_indexes(std::make_shared<SegmentIndexes>(segment->base_offset));
+    if (segment->damage.is_placeholder) {
+      CO_TRY(co_await segment->indexes(files_.directory()));
+    } else {
+      segment->set_indexes(std::make_shared<SegmentIndexes>(segment->base_offset));
+    }
     next_offset_ = std::max(next_offset_, segment->base_offset);
     co_return true;
   }
   if (start.position == 0) {
     segment->set_indexes(std::make_shared<SegmentIndexes>(segment->base_offset));
     segment->transactions_lost = false;
+    segment->aborted_sum.expected = {};
     segment->max_timestamp = {no_timestamp, segment->base_offset};
   } else {
     CO_TRY(const auto indexes, co_await segment->indexes(files_.directory()));

@@ -17,7 +17,7 @@ using log::FileKind;
 
 runtime::Task<Result<>> MissingSegments::find(const log::EpochCache& saved,
                                               const std::set<Offset>& retired) {
-  const std::optional<Offset> orphan = report_orphans(retired);
+  const std::set<Offset> orphans = report_orphans(retired);
   if (files_.segments().empty()) co_return Result<>();
   if (request_.partition.topic == log::metadata_topic_name) co_return Result<>();
   const bool is_compacted = is_or_was_compacted(request_);
@@ -33,6 +33,7 @@ runtime::Task<Result<>> MissingSegments::find(const log::EpochCache& saved,
       CO_TRY(co_await find_after(segments[i - 1], segments[i]->base_offset));
     }
   }
+  CO_TRY(co_await find_inner(orphans));
   Offset inner_start = no_offset;
   if (!retired.empty()) {
     CO_TRY(inner_start, co_await read_saved_start(environment_.disk, files_));
@@ -41,7 +42,7 @@ runtime::Task<Result<>> MissingSegments::find(const log::EpochCache& saved,
       {.first_base = files_.first_base(),
        .checkpointed = request_.log_start,
        .first_epoch = saved.earliest().transform([](const auto& one) { return one.start_offset; }),
-       .orphan = orphan,
+       .orphan = orphans.empty() ? std::nullopt : std::optional(*orphans.begin()),
        .deleted = retired,
        .clean_shutdown = request_.clean_shutdown,
        .inner_start = inner_start});
@@ -56,9 +57,9 @@ runtime::Task<Result<>> MissingSegments::find(const log::EpochCache& saved,
   co_return co_await write_segment_list(environment_.disk, files_, std::move(found));
 }
 
-/// Logs the index files without a segment, and returns the lowest base offset. A crash leaves such
+/// Logs the index files without a segment, and returns their base offsets. A crash leaves such
 /// files only at the log's end and beside .deleted segments.
-std::optional<Offset> MissingSegments::report_orphans(const std::set<Offset>& retired) const {
+std::set<Offset> MissingSegments::report_orphans(const std::set<Offset>& retired) const {
   Offset known = std::max(request_.recovery_point, request_.high_watermark);
   if (!files_.segments().empty()) known = std::max(known, files_.active().base_offset);
   std::set<Offset> missing;
@@ -75,7 +76,39 @@ std::optional<Offset> MissingSegments::report_orphans(const std::set<Offset>& re
     logging::error("a segment is missing: file={} offset={}",
                    files_.path(log::file_name(base, FileKind::segment)), base);
   }
-  return missing.empty() ? std::nullopt : std::optional(*missing.begin());
+  return missing;
+}
+
+/// Finds the lost segments between two others. Those with aborts matter most, because without them
+/// the aborted records of earlier segments would pass for committed.
+runtime::Task<Result<>> MissingSegments::find_inner(std::set<Offset> suspects) {
+  if (is_or_was_compacted(request_)) {
+    std::erase_if(suspects, [this](Offset base) { return !had_aborts(base); });
+  } else {
+    for (const auto& [base, sum] : aborts_) suspects.insert(base);
+  }
+  for (const Offset base : suspects) {
+    const std::size_t index = files_.index_of(base);
+    const std::shared_ptr<Segment> before = files_.segments()[index];
+    if (before->base_offset >= base || before == files_.segments().back()) continue;
+    // The scan finds a gap above the recovery point, and truncates a replica there.
+    const Offset next = files_.segments()[index + 1]->base_offset;
+    const bool is_scanned = !request_.clean_shutdown && next > request_.recovery_point;
+    if (request_.only_copy ? !had_aborts(base) : is_scanned) continue;
+    const auto from = co_await before->last_indexed_position(files_.directory());
+    CO_TRY(const SegmentEnd end,
+           co_await find_segment_end(environment_, files_.directory(), *before, from.value_or(0)));
+    before->close_file();
+    if (end.position == before->size && end.next <= base) {
+      CO_TRY(co_await add_placeholder(base));
+    }
+  }
+  co_return Result<>();
+}
+
+bool MissingSegments::had_aborts(Offset base) const {
+  return aborts_.contains(base) ||
+         names_.contains(log::file_name(base, FileKind::transaction_index));
 }
 
 runtime::Task<Result<>> MissingSegments::read_list() {
@@ -152,12 +185,14 @@ runtime::Task<Result<Bytes>> MissingSegments::read_if_present(std::string name) 
   co_return co_await runtime::read_file(environment_.disk, files_.path(name));
 }
 
-/// An only copy cannot be repaired, so its loss is only reported.
+/// An only copy cannot be repaired, so its loss is only reported, unless the lost aborts apply to
+/// earlier segments.
 runtime::Task<Result<>> MissingSegments::add_placeholder(Offset base) {
   if (request_.only_copy) {
     logging::error("a segment that held offset {} is missing or truncated: directory={}", base,
                    files_.directory());
-    co_return Result<>();
+    CO_TRY(co_await mark_loss(environment_.disk, request_, files_));
+    if (base <= files_.first_base() || !had_aborts(base)) co_return Result<>();
   }
   CO_TRY(co_await write_placeholder(environment_.disk, files_, base));
   names_.insert(missing_marker_name(base));
@@ -173,7 +208,7 @@ runtime::Task<Result<>> MissingSegments::record_ranges() {
   for (auto name = names_.begin(); name != names_.end();) {
     const std::optional<Offset> base = parse_missing_marker(*name);
     const std::size_t index = files_.index_of(base.value_or(no_offset));
-    const Segment& segment = *segments[index];
+    Segment& segment = *segments[index];
     if (base &&
         (segment.base_offset != *base || segment.size > 0 || segments.size() == index + 1)) {
       CO_TRY(co_await environment_.disk.remove(files_.path(*name)));
@@ -181,7 +216,11 @@ runtime::Task<Result<>> MissingSegments::record_ranges() {
       continue;
     }
     ++name;
-    if (!base || request_.only_copy) continue;
+    if (!base) continue;
+    segment.damage.is_placeholder = true;
+    segment.has_transaction_index =
+        names_.contains(log::file_name(*base, FileKind::transaction_index));
+    if (request_.only_copy) continue;
     const Offset next = segments[index + 1]->base_offset;
     logging::error("offsets {} to {} are missing: file={}", *base, next - 1,
                    segment.path(files_.directory(), FileKind::segment));

@@ -11,6 +11,8 @@
 #include <cairn/storage/log_files.hpp>
 #include <cairn/storage/log_operations.hpp>
 
+#include "log/transaction_index_sums.hpp"
+
 namespace cairn::storage {
 
 class MissingSegments {
@@ -18,15 +20,22 @@ class MissingSegments {
   using Names = std::set<std::string, std::less<>>;
 
   /// `files` has the segments that exist. New markers are added to `names`.
-  MissingSegments(Environment& environment, const OpenLog& request, LogFiles& files, Names& names)
-      : environment_(environment), request_(request), files_(files), names_(names) {}
+  MissingSegments(Environment& environment, const OpenLog& request, LogFiles& files, Names& names,
+                  const TransactionIndexSums& aborts)
+      : environment_(environment),
+        request_(request),
+        files_(files),
+        names_(names),
+        aborts_(aborts) {}
 
   /// Once. Records the lost ranges in the log's damage, also those of an earlier start.
   /// `retired` has the base offsets of the .deleted segments.
   runtime::Task<Result<>> find(const log::EpochCache& saved, const std::set<Offset>& retired);
 
  private:
-  std::optional<Offset> report_orphans(const std::set<Offset>& retired) const;
+  std::set<Offset> report_orphans(const std::set<Offset>& retired) const;
+  runtime::Task<Result<>> find_inner(std::set<Offset> suspects);
+  bool had_aborts(Offset base) const;
   runtime::Task<Result<>> read_list();
   runtime::Task<Result<>> find_after(std::shared_ptr<Segment> segment, Offset next);
   runtime::Task<Result<std::set<Offset>>> lost_bases_between(Offset base, Offset next);
@@ -40,6 +49,7 @@ class MissingSegments {
   const OpenLog& request_;
   LogFiles& files_;
   Names& names_;
+  const TransactionIndexSums& aborts_;
   log::SegmentList list_;  // empty if the file is missing or corrupt
   bool is_list_current_ = false;
 };

@@ -71,8 +71,12 @@ void read_loss_marker(const std::set<std::string, std::less<>>& names, LogDamage
 
 runtime::Task<Result<>> mark_loss(runtime::Disk& disk, const OpenLog& request, LogFiles& files) {
   const bool is_metadata = request.partition.topic == log::metadata_topic_name;
-  if (is_metadata || request.only_copy || MUTANT("D8")) co_return Result<>();
+  if (is_metadata || MUTANT("D8")) co_return Result<>();
   if (files.damage().loss() >= request.high_watermark) co_return Result<>();
+  if (request.only_copy) {  // no election depends on a marker, but the diagnosis shows the loss
+    files.damage().set_loss(request.high_watermark);
+    co_return Result<>();
+  }
   const Result<> written =
       co_await write_loss_marker(disk, files.directory(), request.high_watermark);
   if (!written && !runtime::is_no_space(written.error())) co_return written;
@@ -89,6 +93,12 @@ runtime::Task<Result<Offset>> confirmed_start(Environment& environment, const Op
   const Offset first_base = files.first_base();
   Offset confirmed = request.log_start;
   if (const auto first = saved ? saved->earliest() : std::nullopt) {
+    // Two files that agree overrule a checkpoint that is outdated, or corrupt.
+    if (first->start_offset > std::max(request.log_start, first_base) &&
+        !request.options->tiering.is_enabled) {
+      CO_TRY(const Offset copy, co_await read_saved_start(environment.disk, files));
+      if (copy == first->start_offset) co_return copy;
+    }
     // Below the first segment of a tiered log, a start that is too high deletes remote records.
     const bool is_remote = request.options->tiering.is_enabled && request.log_start != first_base;
     confirmed = std::max(first->start_offset, is_remote ? Offset(0) : first_base);
@@ -110,7 +120,10 @@ runtime::Task<Result<CleanEnd>> read_clean_end(Environment& environment, const O
                                                Offset known_end) {
   const std::shared_ptr<Segment> last = files.segments().back();
   CleanEnd found{.end = last->base_offset, .is_consistent = true};
-  if (last->size == 0) co_return found;
+  if (last->size == 0) {
+    found.is_consistent = !last->has_transaction_index || found.end >= known_end;
+    co_return found;
+  }
   std::optional<log::OffsetPosition> entry;
   if (last->size > request.options->index_interval_bytes) {  // else the index is empty
     CO_TRY(const auto indexes, co_await last->indexes(files.directory()));
@@ -139,7 +152,9 @@ runtime::Task<Result<CleanEnd>> read_clean_end(Environment& environment, const O
                   request.partition);
   }
   const bool is_raised = follows_gap && found.end > known_end && !is_or_was_compacted(request);
-  if (walk.position() != last->size || (entry && found.end <= entry->offset) || is_raised) {
+  // The indexes of a log that ends early have entries for offsets that new batches will take.
+  const bool ends_early = found.end < known_end || (entry && found.end <= entry->offset);
+  if (walk.position() != last->size || ends_early || is_raised) {
     logging::warn("the log is inconsistent with a clean shutdown: partition={}", request.partition);
     found.is_consistent = false;
     co_return found;

@@ -62,6 +62,30 @@ TEST(Checkpoints, are_written_by_several_at_once) {
   stage.run(directories->stop(BrokerEpoch(1)));
 }
 
+TEST(Checkpoints, have_the_log_start_while_a_full_disk_keeps_the_leader_epochs_below_it) {
+  Stage stage;
+  stage.options.retention.retention_ms = -1;
+  ASSERT_TRUE(stage.open());
+  for (int segment = 0; segment < 2; ++segment) {
+    ASSERT_TRUE(stage.append(make_batch({.records = 3})));
+    ASSERT_TRUE(stage.run(stage.log()->roll()));
+  }
+  ASSERT_TRUE(stage.append(make_batch({.records = 3})));
+  ASSERT_TRUE(stage.run(stage.log()->flush()));
+  stage.log()->set_high_watermark(Offset(9));
+  stage.machine().faults().intercepts = [](std::string_view operation, const std::string& path) {
+    const bool is_refused = operation == "write" && path.contains("leader-epoch-checkpoint");
+    return is_refused ? world::CallFault::no_space : world::CallFault::none;
+  };
+  ASSERT_TRUE(stage.run(stage.log()->advance_log_start(Offset(3))));
+  ASSERT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 1U);
+  EXPECT_FALSE(stage.log()->start_is_named()) << "a restart would report the segment as lost";
+  stage.machine().faults().intercepts = nullptr;
+  ASSERT_TRUE(stage.append(make_batch({.records = 3})));
+  ASSERT_TRUE(stage.run(stage.log()->flush()));
+  EXPECT_TRUE(stage.log()->start_is_named());
+}
+
 TEST(Checkpoints, are_written_once_without_an_interval) {  // as by Kafka
   using namespace std::chrono_literals;
   Stage stage;

@@ -81,17 +81,17 @@ TEST_F(LossMarkerTest, a_torn_tail_is_no_loss) {
   EXPECT_EQ(log().damage().loss(), std::nullopt);
 }
 
-TEST_F(LossMarkerTest, a_corrupt_journal_is_a_loss_except_for_an_only_copy_or_the_metadata_D8) {
+TEST_F(LossMarkerTest, a_corrupt_journal_marks_a_loss_except_for_an_only_copy_or_the_metadata_D8) {
   fill();
   OpenLog request = checkpointed(24);
   request.journal_corrupt = true;
   OpenLog only_copy = request, metadata = request;
   only_copy.only_copy = true;
   metadata.partition.topic = log::metadata_topic_name;
-  for (const OpenLog& exempt : {only_copy, metadata}) {
-    restart(exempt);
-    EXPECT_EQ(log().damage().loss(), std::nullopt);
-  }
+  restart(only_copy);
+  EXPECT_EQ(log().damage().loss(), Offset(24)) << "for the diagnosis";
+  restart(metadata);
+  EXPECT_EQ(log().damage().loss(), std::nullopt) << "the only copy has left no marker";
   restart(request);
   EXPECT_EQ(log().damage().loss(), Offset(24));
 }

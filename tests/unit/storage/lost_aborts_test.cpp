@@ -60,6 +60,18 @@ class LostAborts : public ::testing::Test {
     roll();
     flush_and_kill();
   }
+  /// Offset 2 is aborted by a marker in the second of three segments.
+  void abort_in_the_next_segment() {
+    write();
+    end(ControlType::commit);
+    write();
+    roll();
+    end(ControlType::abort);
+    roll();
+    write();
+    end(ControlType::commit);
+    flush_and_kill();
+  }
   /// The transaction at offset 3 spans a roll, whose producer snapshot is lost. Batch 2 is corrupt.
   void abort_behind_corruption() {
     write();
@@ -98,6 +110,136 @@ TEST_F(LostAborts, a_read_restores_a_transaction_index_that_has_lost_its_last_en
   cut(file(0, FileKind::transaction_index), log::AbortedTransaction::encoded_size);
   recover(false);
   EXPECT_EQ(aborts_at(0), (Markers{1, 5}));
+}
+
+TEST_F(LostAborts, a_lost_entry_is_restored_for_a_read_that_does_not_reach_the_marker) {
+  write();
+  end(ControlType::abort);
+  write();
+  roll();
+  end(ControlType::abort);
+  roll();
+  flush_and_kill();
+  stage.machine().damage(file(3, FileKind::transaction_index), std::nullopt);
+  for (int start = 0; start < 2; ++start) {
+    recover(false);
+    roll();
+    flush_and_kill();
+  }
+  recover(false);
+  EXPECT_EQ(aborts_at(2), Markers{3});
+}
+
+TEST_F(LostAborts, a_truncated_index_is_restored_before_any_batch_is_read) {
+  write_two_aborts();
+  cut(file(0, FileKind::transaction_index), log::AbortedTransaction::encoded_size);
+  recover(false);
+  EXPECT_EQ(stage.run(stage.log()->aborted_transactions(Offset(4), Offset(5))).value().size(), 1U);
+}
+
+TEST_F(LostAborts, a_read_restores_an_index_whose_checksum_was_never_recorded) {
+  write_two_aborts();
+  stage.machine().damage(testing::damaged::folder + "/cairn-txnindex-sums", std::nullopt);
+  stage.machine().damage(file(0, FileKind::transaction_index), std::nullopt);
+  recover(false);
+  EXPECT_EQ(aborts_at(0), (Markers{1, 5}));
+}
+
+TEST_F(LostAborts, the_index_of_a_lost_segment_still_aborts_the_records_before_it) {
+  abort_in_the_next_segment();
+  stage.machine().damage(file(3, FileKind::segment), std::nullopt);
+  for (const bool is_only_copy : {true, true, false}) {
+    recover(is_only_copy);
+    EXPECT_EQ(aborts_at(2), Markers{3});
+    EXPECT_EQ(aborts_at(4), Markers{});
+    flush_and_kill();
+  }
+}
+
+TEST_F(LostAborts, a_replica_knows_at_its_start_that_an_inner_segment_is_lost) {
+  abort_in_the_next_segment();
+  stage.machine().damage(file(3, FileKind::segment), std::nullopt);
+  recover(false);
+  EXPECT_EQ(stage.log()->damage().first_corrupt(), Offset(3));
+}
+
+TEST_F(LostAborts, a_transaction_is_not_served_if_its_marker_and_its_entry_are_lost) {
+  abort_in_the_next_segment();
+  for (const FileKind kind : {FileKind::segment, FileKind::offset_index, FileKind::time_index,
+                              FileKind::transaction_index}) {
+    stage.machine().damage(file(3, kind), std::nullopt);
+  }
+  const auto aborted = [this](int from, int to) {
+    return code_of(stage.run(stage.log()->aborted_transactions(Offset(from), Offset(to))));
+  };
+  for (int start = 0; start < 2; ++start) {
+    recover(true);
+    EXPECT_EQ(aborted(0, 3), ErrorCode::corrupt_message);
+    EXPECT_EQ(aborted(0, 2), ErrorCode::none);
+    EXPECT_EQ(aborted(4, 6), ErrorCode::none);
+    flush_and_kill();
+  }
+}
+
+TEST_F(LostAborts, no_flipped_bit_of_an_index_changes_the_aborted_transactions) {
+  write();
+  end(ControlType::commit);
+  write();
+  write();
+  end(ControlType::abort);
+  roll();
+  flush_and_kill();
+  const std::string index = file(0, FileKind::transaction_index);
+  const Bytes intact = stage.machine().content(index).value();
+  const auto expected = log::decode_transaction_index(intact, Offset(0)).value();
+  for (std::size_t bit = 0; bit < 8 * intact.size(); ++bit) {
+    stage.machine().damage(index, intact);
+    stage.machine().flip_bit(index, bit / 8, static_cast<int>(bit % 8));
+    recover(false);
+    const auto found = stage.run(stage.log()->aborted_transactions(Offset(0), Offset(5))).value();
+    ASSERT_EQ(log::encode_transaction_index(found), log::encode_transaction_index(expected)) << bit;
+    flush_and_kill();
+  }
+}
+
+TEST_F(LostAborts, an_entry_does_not_outlive_the_lost_end_of_a_cleanly_closed_log) {
+  write();
+  end(ControlType::commit);
+  write();
+  end(ControlType::abort);
+  ASSERT_TRUE(stage.run(stage.log()->close()));
+  stage.log().reset();
+  cut(file(0, FileKind::segment), first_transaction_size());
+  ASSERT_TRUE(stage.open(Offset(4), Offset(0), true));
+  for (int count = 0; count < 2; ++count) {
+    const Bytes marker =
+        record::build_marker_batch({ControlType::commit, 1}, ProducerId(50), ProducerEpoch(0), 1);
+    ASSERT_TRUE(stage.append(marker, Epoch(0), record::Origin::coordinator));
+  }
+  ASSERT_TRUE(stage.run(stage.log()->close()));
+  EXPECT_EQ(stage.machine().content(file(0, FileKind::transaction_index)), Bytes());
+}
+
+TEST_F(LostAborts, an_only_copy_reports_a_lost_segment_as_a_loss) {
+  abort_in_the_next_segment();
+  stage.machine().damage(file(0, FileKind::segment), std::nullopt);
+  recover(true);
+  EXPECT_TRUE(stage.log()->damage().loss());
+}
+
+TEST_F(LostAborts, an_only_copy_restores_a_corrupt_last_marker_from_its_index) {
+  write();
+  end(ControlType::abort);
+  ASSERT_TRUE(stage.run(stage.log()->close()));
+  stage.log().reset();
+  stage.machine().flip_bit(file(0, FileKind::segment), first_transaction_size() - 1, 0);
+  OpenLog request = stage.request();
+  request.recovery_point = Offset(2);
+  request.clean_shutdown = request.only_copy = true;
+  stage.log() = stage.run(PartitionLog::open(stage.environment(), stage.health(), request)).value();
+  write();
+  end(ControlType::commit);
+  EXPECT_EQ(aborts_at(0), Markers{1});
 }
 
 TEST_F(LostAborts, an_intact_index_is_not_rebuilt_for_a_marker_without_records) {

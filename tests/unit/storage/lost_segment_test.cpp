@@ -9,6 +9,7 @@
 #include "cleaner_stage.hpp"
 #include "corruption_stage.hpp"
 #include "damaged_log.hpp"
+#include "src/storage/log/segment.hpp"
 
 namespace cairn::storage::testing::lost_segment_test {
 
@@ -170,6 +171,23 @@ TEST_F(LostSegment, leader_epochs_do_not_undo_a_deletion_of_records) {
   EXPECT_EQ(log().log_start(), Offset(3));
 }
 
+TEST_F(LostSegment, a_lowered_log_start_checkpoint_does_not_undo_a_deletion_of_records) {
+  fill();
+  ASSERT_TRUE(stage.run(log().advance_log_start(Offset(3))));
+  restart(Offset(1));
+  EXPECT_EQ(log().log_start(), Offset(3));
+}
+
+TEST_F(LostSegment, that_vanishes_from_an_open_log_is_found_by_the_first_read) {
+  fill();
+  restart();
+  log().files().segments()[1]->close_file();
+  remove(file_of(4));
+  const LogRead request{.offset = Offset(8), .missing = MissingOffsets::fail};
+  EXPECT_EQ(code_of(stage.run(log().read(request))), ErrorCode::corrupt_message);
+  EXPECT_EQ(log().damage().first_corrupt(), Offset(8));
+}
+
 TEST(TimeIndex, with_a_lowered_last_timestamp_expires_no_segment_SEG10) {
   Stage stage;
   stage.options.index_interval_bytes = 1;
@@ -188,6 +206,29 @@ TEST(TimeIndex, with_a_lowered_last_timestamp_expires_no_segment_SEG10) {
   stage.machine().damage(index, content);
   stage.log()->set_high_watermark(Offset(3));
   EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
+}
+
+TEST(TimeIndex, without_its_last_entry_expires_no_segment_that_ends_with_old_records) {
+  for (const bool is_closed : {true, false}) {
+    Stage stage;
+    stage.options.index_interval_bytes = 1;
+    stage.options.retention.retention_ms = 3'600'000;
+    stage.options.roll.segment_ms = INT64_MAX / 2;
+    ASSERT_TRUE(stage.open());
+    const std::int64_t times[] = {5, 6, stage.environment().now_ms(), 5, 5};
+    for (const std::int64_t time : times)
+      ASSERT_TRUE(stage.append(make_batch({.timestamp = time})));
+    ASSERT_TRUE(!is_closed || stage.run(stage.log()->roll()));
+    stage.reopen();
+    const std::string index = "/data/topic-0/00000000000000000000.timeindex";
+    Bytes content = stage.machine().content(index).value();
+    ASSERT_EQ(content.size(), 2 * log::TimeIndex::entry_size);
+    content.resize(log::TimeIndex::entry_size);
+    stage.machine().damage(index, content);
+    stage.reopen();
+    stage.log()->set_high_watermark(Offset(5));
+    EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U) << is_closed;
+  }
 }
 
 /// Stops `operation` at each of its disk operations in turn, by a kill and by a power loss.

@@ -145,6 +145,9 @@ TEST_F(AbortedRecords, replace_no_committed_record_if_their_index_is_missing_K13
   ASSERT_TRUE(stage.run(stage.log()->close()));
   const std::string index = stage.request().directory + "/00000000000000000002.txnindex";
   ASSERT_TRUE(stage.run(stage.process().disk().remove(index)));
+  // As in a directory that Kafka has written, nothing shows that the index existed.
+  const std::string sums = stage.request().directory + "/cairn-txnindex-sums";
+  ASSERT_TRUE(stage.run(stage.process().disk().remove(sums)));
   stage.log().reset();
   ASSERT_TRUE(stage.open(Offset(3), Offset(0), true));
   stage.log()->set_high_watermark(Offset(3));
