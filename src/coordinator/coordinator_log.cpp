@@ -2,6 +2,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/coordinator/coordinator_log.hpp>
 #include <cairn/partition/partition.hpp>
+#include <cairn/partition/repairs.hpp>
 #include <cairn/record/control.hpp>
 
 namespace cairn::coordinator {
@@ -20,6 +21,7 @@ class LedPartition : public CoordinatorLog {
     storage::LogRead request{.offset = from};
     request.max_bytes = max_bytes;
     request.bound = storage::ReadBound::log_end;
+    request.missing = partition::missing_offsets_for_client(*partition_);
     auto slice = co_await partition_->log().read(request);
     if (!slice) co_return std::unexpected(slice.error());
     co_return LogPart{std::move(slice->records), slice->next_offset};

@@ -29,7 +29,8 @@ constexpr DamageText repair_fails{
     "in-sync replicas, so add one with `cairn cluster reassign` if there are too few"};
 constexpr DamageText corrupt_alone{
     "broker {0} cannot repair corrupt records in {1}",
-    "there is no other replica, so consumers cannot read past those records; stop the broker, and "
+    "there is no other replica, so consumers stop at corrupt records and skip missing ones; stop "
+    "the broker, and "
     "restore the partition from a backup, or remove the records with `cairn log repair`",
     "cairn log repair --help"};
 constexpr DamageText was_repaired{
@@ -44,7 +45,7 @@ constexpr DamageText knows_of_loss{
     "a more complete replica is preferred in an election. Keep the other replicas running"};
 constexpr DamageText lost_alone{
     "broker {0} may have lost flushed records of {1}",
-    "the end of its log was corrupt or missing, and there is no other replica; check the disk, and "
+    "a part of its log was corrupt or missing, and there is no other replica; check the disk, and "
     "produce the records again",
     "cairn topic list"};
 constexpr DamageText only_remote{
@@ -63,6 +64,11 @@ constexpr DamageText behind_log{
     "the leader epoch in the metadata is below that of the log; if the metadata log was restored "
     "from an older copy, stop the node and run `cairn log rescue` on its directories",
     "cairn log rescue --help"};
+constexpr DamageText unopened{
+    "broker {0} is the leader of {1}, but does not serve it",
+    "the broker cannot open the log, and its own log has the cause at `cannot open the log`; "
+    "restore a missing or invalid partition.metadata from a backup, and restart the broker",
+    "cairn log verify --help"};
 
 class DamageRules {
  public:
@@ -107,6 +113,7 @@ class DamageRules {
            latest(broker, id, event_code::epoch_behind_log),
            fmt::format("the log of {} has a higher leader epoch than the metadata", id));
     }
+    if (replica.is_unopened) note(Code::partition_offline, unopened, broker, id, nullptr, {});
     if (replica.loss != no_offset) {
       note(Code::replica_lost_records, is_only_replica(id) ? lost_alone : knows_of_loss, broker, id,
            latest(broker, id, event_code::records_lost),

@@ -36,7 +36,7 @@ void fields(Is<Directory> auto& one, auto& field) {
 void fields(Is<DamagedReplica> auto& replica, auto& field) {
   fields(replica.partition, field);
   field("first_corrupt", replica.first_corrupt)("loss", replica.loss);
-  field("is_ahead_of_metadata", replica.is_ahead_of_metadata);
+  field("is_ahead_of_metadata", replica.is_ahead_of_metadata)("is_unopened", replica.is_unopened);
 }
 void fields(Is<FailingFetch> auto& one, auto& field) {
   field("leader", one.leader);

@@ -72,6 +72,7 @@ struct DamagedReplica {
   Offset first_corrupt = no_offset;
   Offset loss = no_offset;  // the high watermark that was known when records were lost
   bool is_ahead_of_metadata = false;
+  bool is_unopened = false;  // the broker is its leader, and cannot open its log
 };
 
 /// Replica fetches of this broker that have not succeeded since they began to fail.

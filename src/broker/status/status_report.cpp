@@ -112,6 +112,18 @@ void add_damaged_replicas(Broker& broker, status::Report& report) {
   broker.partitions.for_each([&](const std::shared_ptr<partition::Partition>& partition) {
     if (report.damaged_replicas.size() < most_listed) add_if_damaged(*partition, report);
   });
+  if (broker.partitions.broken_count() == 0) return;
+  const auto image = broker.image();
+  for (const auto& [id, topic] : image->topics) {
+    for (const auto& [index, state] : topic->partitions) {
+      if (state.leader != broker.node_id() || broker.partitions.find(id, index) != nullptr)
+        continue;
+      if (report.damaged_replicas.size() < most_listed &&
+          broker.partitions.why_missing(id, index) == ErrorCode::kafka_storage_error) {
+        report.damaged_replicas.push_back({.partition = {topic->name, index}, .is_unopened = true});
+      }
+    }
+  }
 }
 
 void add_ignored_step(Broker& broker, status::Report& report) {

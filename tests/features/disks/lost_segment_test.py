@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """A replica gets a lost segment back, although the gap looks like retention or compaction."""
+import contextlib
 from pathlib import Path
 
 import pytest
 
 from disk_cluster import TOPIC, DiskCluster, DiskNode, disk_cluster
+from findings import Operator
 from replica_placement import STABLE_LEADERS
+from transaction_wire import stable_offset
 from waiting import wait_for_records, wait_until
-from wire import record_batch
+from wire import Client, record_batch
 
 pytestmark = pytest.mark.seconds(15)
 
@@ -71,6 +74,44 @@ def test_the_scrub_finds_a_segment_that_was_removed_from_a_running_broker(policy
         victim = fill(cluster, policy)
         remove(victim.segments()[1])
         expect_repair(cluster, victim)
+
+
+def test_a_coordinator_does_not_load_past_a_segment_that_has_vanished() -> None:
+    offsets = "__consumer_offsets"
+    with disk_cluster(cairn_journal_max_bytes=0, **STABLE_LEADERS) as cluster:
+        victim = fill(cluster, "delete")
+        cluster.create(offsets, places=cluster.places[TOPIC], cleanup_policy="compact", min_compaction_lag_ms=3_600_000,
+                       segment_index_bytes=24, index_interval_bytes=1)
+        for group, offset in [("billing", 1), *[("other", 2)] * 4, ("billing", 20), *[("other", 2)] * 4]:
+            cluster.cli("group", "reset", group, "--topic", TOPIC, "--to", offset)
+        victim.stop()
+        victim.start()
+        cluster.await_in_sync(offsets)
+        last_commit = [segment for segment in victim.segments(0, offsets) if b"billing" in segment.read_bytes()][-1]
+        assert last_commit not in (victim.segments(0, offsets)[0], victim.segments(0, offsets)[-1])
+        remove(last_commit)
+        wait_until(lambda: cluster.cli.attempt("cluster", "elect", "preferred", "--topic", offsets).returncode == 0, "an election")
+        wait_until(lambda: "a segment is missing" in victim.log.read_text(), "the coordinator's read")
+
+        def committed():
+            for node in cluster.nodes:
+                with contextlib.closing(Client(node.bootstrap)) as client:
+                    if (response := stable_offset(client, "billing", TOPIC))[0] == 0:
+                        return response
+            return None
+        assert wait_until(committed, "a coordinator") == (0, 20)
+
+
+@pytest.mark.parametrize(("lost", "code"), [("00000000000000000000.log", "replica_lost_records"), ("partition.metadata", "partition_offline")])
+def test_the_diagnosis_shows_what_an_only_copy_lacked_at_its_start(lost: str, code: str) -> None:
+    with disk_cluster(size=1) as cluster:
+        node, = cluster.nodes
+        cluster.create(partitions=1, segment_index_bytes=40, index_interval_bytes=1)
+        cluster.write_values(VALUES)
+        node.stop()
+        remove(node.root / f"{TOPIC}-0" / lost)
+        node.start()
+        Operator(cluster.bootstrap).expect(f"topic {TOPIC}", code)
 
 
 def inflate(segment: Path) -> None:

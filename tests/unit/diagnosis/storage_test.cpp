@@ -259,6 +259,11 @@ TEST_F(StorageCauses, a_loss_is_over_once_it_is_replicated_again) {
   expect(Code::replica_lost_records, "no other replica");
 }
 
+TEST_F(StorageCauses, leader_cannot_open_its_log) {
+  report(3).damaged_replicas = {{.partition = orders(0), .is_unopened = true}};
+  expect(Code::partition_offline, "cannot open the log");
+}
+
 TEST_F(StorageCauses, metadata_was_restored) {
   report(3).damaged_replicas = {{.partition = orders(0), .is_ahead_of_metadata = true}};
   partition(0).isr = ids({1, 2});

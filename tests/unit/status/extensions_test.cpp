@@ -175,9 +175,10 @@ TEST(Extensions, status_items_of_partitions_are_json) {
               {.partition = partition,
                .first_corrupt = Offset(2),
                .loss = Offset(3),
-               .is_ahead_of_metadata = true},
+               .is_ahead_of_metadata = true,
+               .is_unopened = true},
               R"({"type":"damaged_replica","topic":"t","partition":1,"first_corrupt":2,"loss":3,)"
-              R"("is_ahead_of_metadata":true})");
+              R"("is_ahead_of_metadata":true,"is_unopened":true})");
   expect_item(&Report::arrivals, {.partition = partition, .ends = two_samples()},
               R"({"type":"arrivals","topic":"t","partition":1,"ends":"1000:50 2000:7"})");
   expect_item(&Report::replicas,
