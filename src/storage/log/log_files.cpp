@@ -105,11 +105,21 @@ runtime::Task<Result<Offset>> LogFiles::cut_from(Offset offset) {
     more = false;
   }
   SegmentWalk walk(environment_, std::move(file), segment.base_offset, begin, segment.size);
+  std::optional<Offset> kept_end;
+  if (begin == 0) kept_end = segment.base_offset;
   while (more && cut == segment.size) {
     while (const auto batch = walk.next()) {
-      if (batch->next_offset() <= offset) continue;
+      if (batch->next_offset() <= offset) {
+        kept_end = batch->next_offset();
+        continue;
+      }
       cut = walk.batch_position();
       end = std::min(end, batch->base_offset());
+      // Compaction leaves no gap above the clean point, so this base offset may be corrupt. The
+      // log must not end behind the offsets that the batch really had.
+      if (!kept_end && begin == near.position) kept_end = near.offset - batch->last_offset_delta();
+      if (kept_end >= clean_point_.value_or(segment.base_offset))
+        end = std::min(end, kept_end.value_or(end));
       break;
     }
     if (cut == segment.size) {

@@ -22,6 +22,29 @@ std::int64_t largest_timestamp_of(BytesView batches) {
   return largest;
 }
 
+/// The producer state was rebuilt without corrupt batches of `patched`, so it is wrong, and so are
+/// the snapshots and aborts that were derived from it since. Readers see the old state meanwhile.
+runtime::Task<Result<>> replay_producers(LogFiles& files, Segment& patched,
+                                         log::ProducerState& producers, Offset end) {
+  patched.damage.hides_producers = false;
+  // An older segment was replayed only for its own aborts, and a replay of all later ones is slow.
+  if (files.index_of(patched.base_offset) + 2 < files.segments().size()) {
+    patched.transactions_lost = patched.transactions_lost || patched.has_transaction_index;
+    co_return Result<>();
+  }
+  co_await files.drop_snapshots(patched.base_offset + 1, Offset(INT64_MAX));
+  log::ProducerState replayed(files.options()->producers);
+  CO_TRY(co_await files.rebuild(replayed, end));
+  const auto has_marker = [](const log::ProducerEntry& one) { return one.coordinator_epoch >= 0; };
+  if (std::ranges::any_of(replayed.entries(), has_marker)) {
+    for (std::size_t i = files.index_of(patched.base_offset); i < files.segments().size(); ++i) {
+      CO_TRY(co_await files.rebuild_aborted(files.segments()[i]));
+    }
+  }
+  producers = std::move(replayed);
+  co_return Result<>();
+}
+
 }  // namespace
 
 PartitionLog::Patch::Patch(PartitionLog& log, const CorruptRange& range)
@@ -107,9 +130,15 @@ runtime::Task<Result<>> PartitionLog::Patch::apply() {
       largest.timestamp > largest_timestamp_of(batches_)) {
     segment_->damage.was_indexed = true;
   }
-  if (!segment_->damage.was_indexed || damage.has_corrupt_bytes(range_.segment)) {
-    co_return Result<>();
+  if (damage.has_corrupt_bytes(range_.segment)) co_return Result<>();
+  if (segment_->damage.hides_producers) {
+    const Result<> replayed =
+        co_await replay_producers(log_.files_, *segment_, log_.producers_, log_.log_end_);
+    if (!replayed) co_return log_.poison(replayed.error(), "producer state");
+    log_.producers_.on_high_watermark(log_.high_watermark_);
+    log_.settlement_ = Settlement::behind;
   }
+  if (!segment_->damage.was_indexed) co_return Result<>();
   const Result<> indexed = co_await segment_->reindex_after_patch(log_.files_.directory());
   damage.note_patch();
   if (indexed || runtime::is_no_space(indexed.error())) co_return Result<>();

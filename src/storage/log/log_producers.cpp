@@ -39,7 +39,7 @@ runtime::Task<Result<>> for_valid_batches(
       if (!take(*batch)) co_return Result<>();
     }
     if (position == size) break;
-    segment->damage.hides_producers = true;
+    segment->damage.hides_producers = segment->damage.needs_check = true;
     CO_TRY(position, co_await find_sound_batch(environment, file, position + 1, size, before));
   }
   co_return Result<>();

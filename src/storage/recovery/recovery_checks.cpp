@@ -22,7 +22,10 @@ bool has_raised_offset(const OpenLog& request, const ScannedBatch& scanned, Offs
   if (next_base != no_offset) {
     return next_base >= end_without_gap && next_base < scanned.batch.next_offset();
   }
-  if (request.only_copy || is_or_was_compacted(request)) return false;
+  if (request.only_copy) return false;
+  // A compacted log has gaps, but was never flushed and committed up to an offset inside one.
+  if (is_or_was_compacted(request))
+    return request.recovery_point == end_without_gap && request.high_watermark == end_without_gap;
   // A follower sets a clean point before it stores a gap, so only a checkpoint can confirm this
   // one.
   return std::max(request.recovery_point, request.high_watermark) <= end_without_gap;
@@ -151,7 +154,7 @@ runtime::Task<Result<CleanEnd>> read_clean_end(Environment& environment, const O
     logging::warn("the leader epoch checkpoint contradicts the last batch: partition={}",
                   request.partition);
   }
-  const bool is_raised = follows_gap && found.end > known_end && !is_or_was_compacted(request);
+  const bool is_raised = follows_gap && found.end > known_end;
   // The indexes of a log that ends early have entries for offsets that new batches will take.
   const bool ends_early = found.end < known_end || (entry && found.end <= entry->offset);
   if (walk.position() != last->size || ends_early || is_raised) {

@@ -116,6 +116,26 @@ TEST_F(LossMarkerTest, recovery_does_not_accept_a_raised_offset_or_epoch) {
   }
 }
 
+TEST_F(LossMarkerTest, recovery_does_not_accept_a_raised_last_batch_of_a_compacted_log) {
+  stage.options.cleaning.compact = true;
+  fill();
+  flip(11, record::layout::base_offset + 6, 6);
+  OpenLog request = checkpointed(24);
+  request.clean_shutdown = true;
+  restart(request);
+  EXPECT_EQ(log().log_end(), Offset(22));
+  EXPECT_EQ(log().damage().loss(), Offset(24));
+}
+
+TEST_F(LossMarkerTest, a_truncation_keeps_no_hole_of_a_raised_batch_that_recovery_has_accepted) {
+  stage.options.cleaning.compact = true;
+  fill();
+  flip(11, record::layout::base_offset + 6, 6);
+  restart(checkpointed(4));
+  ASSERT_TRUE(stage.run(log().truncate_to(Offset(24))));
+  EXPECT_EQ(log().log_end(), Offset(22));
+}
+
 TEST_F(LossMarkerTest, recovery_does_not_accept_a_raised_last_batch_beyond_the_checkpoints) {
   fill();
   flip(11, record::layout::base_offset + 7, 3);

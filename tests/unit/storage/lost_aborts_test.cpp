@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Aborted records stay aborted, and committed ones committed, after a disk has damaged the files
 // that tell them apart (I8).
+#include <cairn/storage/log_patch.hpp>
+#include <cairn/storage/log_verification.hpp>
 #include <cairn/storage/unindexed_aborts.hpp>
 
 #include "damaged_log.hpp"
@@ -240,6 +242,26 @@ TEST_F(LostAborts, an_only_copy_restores_a_corrupt_last_marker_from_its_index) {
   write();
   end(ControlType::commit);
   EXPECT_EQ(aborts_at(0), Markers{1});
+}
+
+TEST_F(LostAborts, a_patch_corrects_the_transactions_that_a_truncation_rebuilt_without_a_marker) {
+  write();
+  end(ControlType::commit);
+  pad();
+  pad();
+  ASSERT_TRUE(stage.run(stage.log()->flush()));
+  const Bytes intact = to_bytes(stage.read(Offset(1)).value().records.view());
+  stage.machine().flip_bit(file(0, FileKind::segment), first_transaction_size() - 1, 0);
+  ASSERT_TRUE(stage.run(stage.log()->truncate_to(Offset(3))));
+  write();
+  end(ControlType::abort);
+  ASSERT_TRUE(stage.run(verify_batches(*stage.log(), Offset(0), 1 << 20)));
+  PartitionLog::Patch patch(*stage.log(), stage.log()->damage().range_at(Offset(1)).value());
+  ASSERT_TRUE(stage.run(patch.add(intact)));
+  ASSERT_TRUE(stage.run(patch.apply()));
+  const auto aborted = stage.run(stage.log()->aborted_transactions(Offset(0), Offset(5))).value();
+  ASSERT_EQ(aborted.size(), 1U);
+  EXPECT_EQ(aborted.front().first_offset, Offset(3));
 }
 
 TEST_F(LostAborts, an_intact_index_is_not_rebuilt_for_a_marker_without_records) {
