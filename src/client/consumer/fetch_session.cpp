@@ -88,9 +88,4 @@ void FetchSession::interrupted() {
   in_session_.clear();
 }
 
-const FetchWant* FetchSession::asked(const TopicPartition& partition) const {
-  const auto found = in_session_.find(partition);
-  return found == in_session_.end() ? nullptr : &found->second;
-}
-
 }  // namespace cairn::client

@@ -38,10 +38,6 @@ class FetchSession {
   bool accept(const protocol::FetchResponse& response);
   /// No answer came: who knows what the broker thinks.
   void interrupted();
-  /// Whether a request now would say nothing new and read nothing.
-  bool idle(const FetchWants& wants) const { return wants.empty() && in_session_.empty(); }
-  /// What the last request asked of a partition; null if it did not.
-  const FetchWant* asked(const TopicPartition& partition) const;
 
  private:
   FetchWants in_session_;

@@ -56,7 +56,6 @@ class Positions {
     std::erase_if(partitions_, [&](const auto& entry) { return !to.contains(entry.first); });
     for (const auto& partition : to) partitions_.try_emplace(partition);
   }
-  void drop(const TopicPartition& partition) { partitions_.erase(partition); }
   void seek(const TopicPartition& partition, Offset offset) {
     if (auto* progress = find(partition)) {
       progress->position = offset;

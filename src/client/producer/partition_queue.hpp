@@ -80,7 +80,6 @@ class PartitionQueue {
 
   bool empty() const { return waiting_.empty() && in_flight_.empty(); }
   bool has_waiting() const { return !waiting_.empty(); }
-  std::size_t in_flight() const { return in_flight_.size(); }
   /// The fates of all that has not settled.
   void collect_fates(std::vector<std::shared_ptr<Fate>>& into) const {
     for (const auto& batch : in_flight_) {
