@@ -2,7 +2,7 @@
 // A follower of a tiered partition, with a folder as the store. The test plays its leader.
 #include "../metadata/cluster.hpp"
 #include "../remote/memory_topic.hpp"
-#include "../storage/stage.hpp"
+#include "../storage/damaged_log.hpp"
 #include "remote_log.hpp"
 #include "scripted_broker.hpp"
 #include "segment_upload.hpp"
@@ -27,7 +27,7 @@ struct TieredLeader : testing::ScriptedBroker {
     protocol::ListOffsetsResponse response;
     auto& found = response.topics.emplace_back().partitions.emplace_back();
     found.error_code = next_error();
-    found.offset = mark == earliest ? log_start : mark == local_start ? 4 : 6;
+    found.offset = mark == earliest ? log_start : mark == local_start ? 4 : this->uploaded_end;
     found.leader_epoch = 1;
     return response;
   }
@@ -44,7 +44,7 @@ struct TieredLeader : testing::ScriptedBroker {
     return requests++ == failing ? ErrorCode::fenced_leader_epoch : ErrorCode::none;
   }
 
-  std::int64_t log_start = 0, end_of_first_epoch = 6;
+  std::int64_t log_start = 0, end_of_first_epoch = 6, uploaded_end = 6;
   int requests = 0, failing = -1;
 };
 
@@ -93,10 +93,11 @@ class TieredReplica : public ::testing::Test {
     }
     return all;
   }
-  std::shared_ptr<Partition> open_replica(const std::string& parent) {
+  std::shared_ptr<Partition> open_replica(const std::string& parent, Offset flushed = Offset(0)) {
     EXPECT_TRUE(stage.run(stage.process().disk().create_directory(parent)));
     storage::OpenLog request = stage.request();
     request.directory = parent + "/topic-0";
+    request.recovery_point = flushed;
     const auto log =
         stage.run(storage::PartitionLog::open(stage.environment(), stage.health(), request));
     auto replica = std::make_shared<Partition>(stage.process().shard(),
@@ -106,9 +107,9 @@ class TieredReplica : public ::testing::Test {
     replica->attach(std::make_unique<RemoteLog>(logs, *replica));
     return replica;
   }
-  Result<> upload() {
+  Result<> upload(std::size_t index = 0) {
     SegmentUpload segment(logs, *uploader,
-                          storage::PartitionLog::Tiers(uploader->log()).segments().front());
+                          storage::PartitionLog::Tiers(uploader->log()).segments().at(index));
     return stage.run(segment.run(SegmentUpload::Trust::batches));
   }
   /// As the fetcher does after each OFFSET_MOVED_TO_TIERED_STORAGE.
@@ -164,6 +165,24 @@ TEST_F(TieredReplica, restarts_at_the_end_of_the_segment_that_contains_the_leade
   EXPECT_TRUE(knows_producer(2));
 }
 
+TEST_F(TieredReplica, with_the_last_tiered_offset_enabled_waits_for_the_leaders_last_upload) {
+  config::RemoteLimits limits = logs.limits();
+  limits.follower_starts_at_last_tiered = true;
+  logs.configure(limits);
+  ASSERT_TRUE(upload());
+  leader.uploaded_end = 8;
+  EXPECT_EQ(restart(), false) << "without the setting, it would restart at offset 6";
+  ASSERT_TRUE(stage.run(uploader->log().append_as_follower(batches(3, 4))));
+  ASSERT_TRUE(stage.run(uploader->log().roll()));
+  ASSERT_TRUE(stage.run(uploader->log().flush()));
+  uploader->log().set_high_watermark(Offset(8));
+  leader.end_of_first_epoch = 8;
+  ASSERT_TRUE(upload(1));
+  ASSERT_EQ(restart(), true);
+  EXPECT_EQ(follower->records().log_end(), Offset(8));
+  EXPECT_TRUE(knows_producer(3));
+}
+
 TEST_F(TieredReplica, takes_no_state_from_records_that_an_unclean_election_has_discarded) {
   leader.end_of_first_epoch = 5;
   upload_and_restart();
@@ -195,6 +214,34 @@ TEST_F(TieredReplica, keeps_a_transaction_open_that_continued_in_the_discarded_r
   EXPECT_EQ(follower->log().last_stable(), Offset(0)) << "the transaction may still be aborted";
   ASSERT_TRUE(knows_producer(7));
   EXPECT_LT(follower->log().producers().entry(ProducerId(7))->last_offset(), Offset(4));
+}
+
+TEST_F(TieredReplica, uploads_no_transaction_index_that_lacks_an_abort_of_its_segment) {
+  storage::PartitionLog& log = uploader->log();
+  ASSERT_TRUE(stage.run(log.truncate_fully_and_start_at(Offset(0))));
+  Bytes records = storage::testing::damaged::in_transaction(0, 0);
+  record::stamp_leader_epoch(records, Epoch(1));
+  append(records, record::build_marker_batch({record::ControlType::abort, 1}, ProducerId(50),
+                                             ProducerEpoch(0), began, Offset(1), Epoch(1)));
+  ASSERT_TRUE(stage.run(log.append_as_follower(records)));
+  ASSERT_TRUE(stage.run(log.roll()));
+  ASSERT_TRUE(stage.run(log.close()));
+  stage.run(uploader->stop());
+  // As in a directory that Kafka has written, nothing shows that the index existed.
+  for (const std::string name : {"00000000000000000000.txnindex", "cairn-txnindex-sums"})
+    ASSERT_TRUE(stage.run(stage.process().disk().remove("/data/uploader/topic-0/" + name)));
+  uploader = open_replica("/data/uploader", Offset(2));
+  uploader->log().set_high_watermark(Offset(2));
+  EXPECT_EQ(code_of(upload()), ErrorCode::corrupt_message);
+  ASSERT_TRUE(upload());
+  const auto aborted =
+      stage.run(uploader->log().aborted_transactions(Offset(0), Offset(2))).value();
+  ASSERT_EQ(aborted.size(), 1U);
+  const Bytes index = log::encode_transaction_index(aborted);
+  const auto has_index = [&](const std::string& path) {
+    return as_text(stage.machine().content(path).value()).contains(as_text(index));
+  };
+  EXPECT_TRUE(std::ranges::any_of(stage.machine().files_below("/store"), has_index));
 }
 
 TEST_F(TieredReplica, does_not_restart_while_a_request_to_the_leader_fails) {

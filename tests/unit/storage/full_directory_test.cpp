@@ -139,6 +139,28 @@ TEST_F(FullDirectory, a_start_removes_deleted_replicas_at_once) {
   EXPECT_FALSE(node.has_entry("/a", "-delete"));
 }
 
+TEST_F(FullDirectory, a_start_frees_the_segments_that_retention_has_retired) {
+  ASSERT_TRUE(node.start());
+  auto log = node.create();
+  ASSERT_EQ(node.append(log), 0);
+  ASSERT_TRUE(node.stage.run(log->roll()));
+  ASSERT_EQ(node.append(log), 1);
+  ASSERT_TRUE(node.stage.run(log->flush()));
+  log.reset();
+  node.kill();
+  const std::string first = "/a/topic-0/00000000000000000000.log";
+  ASSERT_TRUE(node.stage.run(disk().rename(first, first + ".deleted")));
+  machine().damage(first + ".deleted", Bytes(std::size_t{100'000}));
+  fill();
+  ASSERT_TRUE(node.start());
+  log = node->find(key);
+  ASSERT_NE(log, nullptr);
+  EXPECT_EQ(log->log_start(), Offset(1));
+  EXPECT_EQ(log->log_end(), Offset(2));
+  EXPECT_FALSE(log->damage().first_corrupt()) << "the deletion is no lost segment";
+  EXPECT_LT(machine().used(), 100'000U);
+}
+
 TEST_F(FullDirectory, retention_does_not_wait_for_its_interval) {
   ASSERT_TRUE(node.start());
   run_for(31s);  // past the first periodic check

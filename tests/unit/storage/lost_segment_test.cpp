@@ -188,6 +188,38 @@ TEST_F(LostSegment, that_vanishes_from_an_open_log_is_found_by_the_first_read) {
   EXPECT_EQ(log().damage().first_corrupt(), Offset(8));
 }
 
+/// Deletes the offsets below 22, and then loses the last two batches, at 20 and 22.
+class LostEnd : public LostSegment {
+ protected:
+  void restart_shortened(bool is_clean) {
+    fill();
+    ASSERT_TRUE(stage.run(log().advance_log_start(Offset(22))));
+    ASSERT_TRUE(stage.run(log().close()));
+    stage.kill();
+    stage.machine().damage(file_of(8), batches(8, 10));
+    stage.boot();
+    ASSERT_TRUE(stage.open(Offset(24), Offset(22), is_clean));
+  }
+  void expect_no_deleted_record() {
+    EXPECT_EQ(log().log_start(), Offset(22));
+    EXPECT_EQ(log().log_end(), Offset(22));
+    EXPECT_TRUE(log().damage().loss());
+    EXPECT_EQ(code_of(stage.read(Offset(16))), ErrorCode::offset_out_of_range);
+    const Bytes lost = batch(11);
+    EXPECT_TRUE(stage.run(log().append_as_follower(lost)));
+  }
+};
+
+TEST_F(LostEnd, below_the_log_start_brings_no_deleted_record_back_after_a_crash) {
+  restart_shortened(false);
+  expect_no_deleted_record();
+}
+
+TEST_F(LostEnd, below_the_log_start_brings_no_deleted_record_back_after_a_clean_stop) {
+  restart_shortened(true);
+  expect_no_deleted_record();
+}
+
 TEST(TimeIndex, with_a_lowered_last_timestamp_expires_no_segment_SEG10) {
   Stage stage;
   stage.options.index_interval_bytes = 1;

@@ -163,6 +163,46 @@ TEST(PatchFaults, write_nothing_if_the_other_replica_returns_a_corrupt_batch) {
   EXPECT_EQ(replica.stage.machine().content(Replica::file_of(5)), before);
 }
 
+TEST(PatchFaults, write_nothing_if_the_other_replica_has_compacted_the_batch) {
+  CorruptibleLog log;
+  log.stage.options.cleaning.compact = true;
+  log.fill();
+  log.flip(1);
+  const CorruptRange range = log.scrub().at(0);
+  const auto patched = log.stage.run(patch_batch(log.log(), range, CorruptibleLog::batches(2, 4)));
+  EXPECT_EQ(code_of(patched), ErrorCode::invalid_record) << "which leads to a rebuild";
+  EXPECT_EQ(log.scrub(), std::vector{range});
+}
+
+TEST(FollowerAppend, of_batches_out_of_order_stores_none_of_them) {
+  CorruptibleLog log;
+  log.fill();
+  Bytes fetched = CorruptibleLog::batches(12, 14);
+  append(fetched, CorruptibleLog::batch(13));
+  EXPECT_EQ(code_of(log.stage.run(log.log().append_as_follower(fetched))),
+            ErrorCode::corrupt_message);
+  EXPECT_EQ(log.served(), CorruptibleLog::batches(0, 12));
+  EXPECT_TRUE(log.log().healthy());
+}
+
+TEST(CoordinatorAppend, of_a_malformed_batch_does_not_fail_its_neighbors) {
+  Stage stage;
+  ASSERT_TRUE(stage.open());
+  std::vector<Bytes> batches(3, make_batch({}));
+  batches[1].resize(record::batch_header_size / 2);
+  std::vector<LeaderAppend> appends;
+  appends.reserve(batches.size());
+  for (Bytes& batch : batches) {
+    appends.push_back({.batches = batch,
+                       .leader_epoch = Epoch(0),
+                       .admission = {.origin = record::Origin::coordinator}});
+  }
+  const auto results = stage.run(stage.log()->append_together(appends));
+  EXPECT_FALSE(results.at(1));
+  EXPECT_EQ(results.at(2).value().first_offset, results.at(0).value().last_offset + 1);
+  EXPECT_EQ(stage.log()->log_end(), results.at(2)->last_offset + 1);
+}
+
 TEST(PatchFaults, keep_the_finished_step_of_a_large_range) {
   const damaged::Errors quiet;
   Stage stage;
