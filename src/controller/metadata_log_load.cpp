@@ -48,6 +48,18 @@ std::string sole_voter_remedy(const Membership& who) {
   return ". Rebuild the metadata from the remaining data: " + who.rescue;
 }
 
+/// No checksum covers a batch's epoch, and a raised one would win an election for an outdated log.
+/// A node saves an epoch in quorum-state before it appends a batch of it.
+runtime::Task<Result<>> check_last_epoch(runtime::Disk& disk, std::string state_file,
+                                         const storage::PartitionLog& log) {
+  const std::optional<log::EpochEntry> last = log.epochs().latest();
+  const Result<Bytes> file = co_await runtime::read_file(disk, std::move(state_file));
+  if (!last || !file) co_return Result<>{};  // load_election() judges the file itself
+  const auto election = raft::decode_quorum_state(as_text(*file));
+  if (!election || election->epoch >= last->epoch) co_return Result<>{};
+  co_return fail(ErrorCode::corrupt_message, "the log has a later epoch than quorum-state");
+}
+
 }  // namespace
 
 runtime::Task<Result<LoadedMetadata>> MetadataLog::open(std::optional<NewQuorum> quorum,
@@ -121,6 +133,9 @@ runtime::Task<Result<LoadedMetadata>> MetadataLog::load(Membership& who) {
     co_return fail(ErrorCode::corrupt_message, "the previous process found corruption");
   }
   CO_TRY(co_await open_log(who, snapshot_end));
+  if (who.may_vote && !is_sole_voter(who)) {
+    CO_TRY(co_await check_last_epoch(environment_.disk, path(raft::quorum_state_file), *log_));
+  }
   CO_TRY(co_await pass_over(std::move(damaged)));
   co_await set_headroom();
   // After a kill the end may not be on disk, and the next fetch vouches for it. A full disk refuses

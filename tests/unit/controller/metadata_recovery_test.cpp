@@ -88,6 +88,19 @@ TEST_F(CorruptMetadata, of_a_controller_is_kept_and_the_loss_survives_a_power_fa
   EXPECT_FALSE(log_->recovery().is_recovering());
 }
 
+TEST_F(CorruptMetadata, in_the_epoch_of_the_last_batch_wins_no_election) {
+  const Bytes intact = content(path_of(segment));
+  std::size_t last = 0;
+  for (record::BatchIterator all(intact); const auto batch = all.next();)
+    last = all.position() - batch->size();
+  const Bytes corrupt = flip(segment, last + record::layout::leader_epoch + 3);
+  const auto loaded = open(other_controller());
+  ASSERT_TRUE(loaded) << loaded.error().why;
+  EXPECT_TRUE(log_->recovery().is_recovering());
+  EXPECT_FALSE(loaded->startup.epochs.latest());
+  EXPECT_EQ(kept(segment), corrupt);
+}
+
 TEST_F(CorruptMetadata, of_a_broker_is_kept_and_fetched_again) {
   const Bytes corrupt = flip(segment);
   ASSERT_TRUE(open(other_broker()));
