@@ -20,6 +20,21 @@ namespace {
 constexpr FileKind segment_files[] = {FileKind::segment, FileKind::offset_index,
                                       FileKind::time_index, FileKind::transaction_index};
 
+/// The index entry at or below `offset`, or the segment's start if no such batch lies there. A walk
+/// from a wrong position would find nothing to truncate.
+runtime::Task<Result<log::OffsetPosition>> confirmed_entry(Environment& environment,
+                                                           std::string directory, Segment& segment,
+                                                           Offset offset) {
+  CO_TRY(const auto indexes, co_await segment.indexes(directory));
+  const log::OffsetPosition entry = indexes->offsets.lookup(offset);
+  if (entry.position == 0) co_return entry;
+  CO_TRY(auto file, co_await segment.file(directory));
+  SegmentWalk walk(environment, std::move(file), segment.base_offset, entry.position, segment.size);
+  CO_TRY(const auto batch, co_await walk.next_whole());
+  if (batch && batch->base_offset() <= entry.offset) co_return entry;
+  co_return log::OffsetPosition{segment.base_offset, 0};
+}
+
 }  // namespace
 
 std::int64_t LogFiles::first_segment_timestamp() const {
@@ -89,9 +104,9 @@ runtime::Task<Result<Offset>> LogFiles::cut_from(Offset offset) {
   Segment& segment = active();
   segment.rolled = false;
   CO_TRY(co_await remove_missing_marker(environment_.disk, *this, segment));
-  CO_TRY(const auto indexes, co_await segment.indexes(directory_));
+  CO_TRY(const log::OffsetPosition near,
+         co_await confirmed_entry(environment_, directory_, segment, offset));
   CO_TRY(auto file, co_await segment.file(directory_));
-  const log::OffsetPosition near = indexes->offsets.lookup(offset);
   std::uint64_t begin = near.position, cut = segment.size;
   Offset end = offset;
   bool more = true;
@@ -117,7 +132,6 @@ runtime::Task<Result<Offset>> LogFiles::cut_from(Offset offset) {
       end = std::min(end, batch->base_offset());
       // Compaction leaves no gap above the clean point, so this base offset may be corrupt. The
       // log must not end behind the offsets that the batch really had.
-      if (!kept_end && begin == near.position) kept_end = near.offset - batch->last_offset_delta();
       if (kept_end >= clean_point_.value_or(segment.base_offset))
         end = std::min(end, kept_end.value_or(end));
       break;
@@ -125,6 +139,10 @@ runtime::Task<Result<Offset>> LogFiles::cut_from(Offset offset) {
     if (cut == segment.size) {
       CO_TRY(more, co_await walk.fill());
     }
+  }
+  if (cut == segment.size && !walk.is_complete()) {  // at corrupt bytes that no read has found
+    cut = walk.position();
+    end = std::min(end, kept_end.value_or(end));
   }
   CO_TRY(co_await segment.truncate(directory_, cut, end));
   positions_.forget();  // some cached positions were truncated

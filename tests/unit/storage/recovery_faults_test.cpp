@@ -174,6 +174,23 @@ TEST(PatchFaults, write_nothing_if_the_other_replica_has_compacted_the_batch) {
   EXPECT_EQ(log.scrub(), std::vector{range});
 }
 
+TEST(CorruptIndex, misleads_no_truncation_whichever_bit_is_flipped) {
+  for (std::size_t bit = 0; bit < 8 * log::OffsetIndex::entry_size; ++bit) {
+    const damaged::Errors quiet;
+    CorruptibleLog log;
+    log.fill();
+    const std::string index = CorruptibleLog::file_of(4, log::FileKind::offset_index);
+    Bytes content = log.stage.machine().content(index).value();
+    content.at(bit / 8) ^= std::byte{1} << (bit % 8);
+    log.restart_with(index, std::move(content));
+    ASSERT_TRUE(log.stage.run(log.log().truncate_to(Offset(14)))) << bit;
+    ASSERT_EQ(log.log().log_end(), Offset(14)) << bit;
+    ASSERT_EQ(log.stage.machine().content(CorruptibleLog::file_of(4)),
+              CorruptibleLog::batches(4, 7))
+        << bit;
+  }
+}
+
 TEST(FollowerAppend, of_batches_out_of_order_stores_none_of_them) {
   CorruptibleLog log;
   log.fill();
