@@ -135,6 +135,10 @@ runtime::Task<> PartitionCheck::check_epochs() {
     co_return;
   }
   const auto content = co_await runtime::read_file(environment.disk, path(name));
+  if (content && content->empty()) {  // as Kafka leaves it in a partition without records
+    state.epochs = log::EpochCache();
+    co_return;
+  }
   const auto entries = content
                            ? log::decode_epoch_checkpoint(*content)
                            : Result<std::vector<log::EpochEntry>>(std::unexpected(content.error()));

@@ -314,7 +314,8 @@ void SegmentCheck::check_end(std::uint64_t end) {
       return entry.producer_id == transaction.producer_id && has_start &&
              entry.last_offset == transaction.last_offset;
     });
-    if (there) continue;
+    // The latest aborts are only in memory, and the recovery after a crash finds them again.
+    if (there || (last_ && transaction.last_offset >= state_.flushed)) continue;
     damage(
         FileKind::transaction_index,
         fmt::format("lacks the aborted transaction of producer {}, offsets {} to {}: its records "

@@ -131,8 +131,11 @@ runtime::Task<Result<>> MissingSegments::find_after(std::shared_ptr<Segment> seg
   Result<std::uint64_t> from = 0;
   if (lost.empty() && !has_shrunk)
     from = co_await segment->last_indexed_position(files_.directory());
-  CO_TRY(const SegmentEnd end,
+  CO_TRY(SegmentEnd end,
          co_await find_segment_end(environment_, files_.directory(), *segment, from.value_or(0)));
+  if (end.position != segment->size && from.value_or(0) > 0) {  // the index may be another file's
+    CO_TRY(end, co_await find_segment_end(environment_, files_.directory(), *segment, 0));
+  }
   segment->close_file();
   if (end.position != segment->size) {
     segment->damage.needs_check = true;  // its repair covers all offsets up to its successor

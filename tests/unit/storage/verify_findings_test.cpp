@@ -73,4 +73,25 @@ TEST_F(VerifyFindings, missing_leader_epochs_are_reported_as_no_loss_of_records)
   EXPECT_EQ(report.records, 24U);
 }
 
+TEST(VerifyAfterCrash, calls_no_log_corrupt_for_an_abort_that_was_only_in_memory) {
+  Stage stage;
+  ASSERT_TRUE(stage.open());
+  ASSERT_TRUE(stage.append(damaged::in_transaction(0, 0)));
+  ASSERT_TRUE(stage.append(record::build_marker_batch({record::ControlType::abort, 1},
+                                                      ProducerId(50), ProducerEpoch(0), 1),
+                           Epoch(0), record::Origin::coordinator));
+  ASSERT_TRUE(stage.run(stage.log()->flush()));
+  stage.kill();
+  stage.boot();
+  EXPECT_FALSE(stage.run(verify_partition(stage.environment(), damaged::folder))->damaged());
+}
+
+TEST(VerifyOfKafkasFiles, accepts_an_empty_leader_epoch_checkpoint_without_records) {
+  Stage stage;
+  ASSERT_TRUE(stage.open());
+  ASSERT_TRUE(stage.run(stage.log()->close()));
+  damaged::overwrite(stage, damaged::folder + "/leader-epoch-checkpoint", {});
+  EXPECT_FALSE(stage.run(verify_partition(stage.environment(), damaged::folder))->damaged());
+}
+
 }  // namespace cairn::storage::testing::verify_findings_test
