@@ -4,6 +4,9 @@
 // transaction. Pure.
 #pragma once
 
+#include <string>
+#include <vector>
+
 #include <cairn/protocol/int64_tag.hpp>
 #include <cairn/protocol/messages/describe_transactions.hpp>
 

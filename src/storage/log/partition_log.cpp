@@ -122,11 +122,11 @@ void PartitionLog::set_log_start(Offset offset) {
   settlement_ = Settlement::behind;
 }
 
+/// Unsaved leader epochs still begin in deleted segments, which recovery would report as lost.
+/// Retention drops segments before their files, and that of a tiered log keeps its start.
 bool PartitionLog::start_is_named() const {
   if (log_start_ == Offset(0)) return true;
-  // Unsaved leader epochs still begin in deleted segments, which recovery would report as lost.
   if (epochs_.is_due() || durable_turn_.is_taken()) return false;
-  // Retention drops segments before their files, and that of a tiered log keeps its start.
   return !options().tiering.is_enabled && !writer_.is_taken() && log_start_ <= files_.first_base();
 }
 

@@ -174,6 +174,10 @@ class Segment {
   ZeroCopyState zero_copy;
 
  private:
+  /// The files of that name may be another's by now: look for the segment anew.
+  static std::unexpected<Error> replaced() {
+    return fail(ErrorCode::offset_not_available, "the segment was deleted or replaced");
+  }
   runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> read_indexes(std::string directory);
   runtime::Task<Result<>> read_aborted(std::string directory, SegmentIndexes& into);
   runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> rebuild_indexes(std::string directory);

@@ -12,7 +12,6 @@
 #include "log/backlog_marker.hpp"
 #include "log/log_truncation.hpp"
 #include "log/segment_walk.hpp"
-#include "log/transaction_index_sums.hpp"
 #include "missing_segments.hpp"
 #include "rebuild_marker.hpp"
 #include "recovery_checks.hpp"
@@ -32,6 +31,26 @@ runtime::Task<Result<std::optional<log::EpochCache>>> read_epoch_checkpoint(
   const auto entries = log::decode_epoch_checkpoint(content);
   if (!entries) co_return std::nullopt;
   co_return log::EpochCache(*entries);
+}
+
+void keep_aborts_of_placeholders(const LogFiles& files, std::vector<std::string>& orphans) {
+  for (const auto& segment : files.segments()) {
+    if (!segment->damage.is_placeholder) continue;
+    std::erase(orphans, log::file_name(segment->base_offset, FileKind::transaction_index));
+  }
+}
+
+void report_epoch_rebuild(const TopicPartition& partition,
+                          const std::optional<log::EpochCache>& saved) {
+  if (saved) {
+    logging::info(
+        "rebuilding the leader epochs below a log start offset that was not saved: partition={}",
+        partition);
+  } else {
+    logging::warn(
+        "the leader epoch checkpoint is lost, rebuilding it from the batches: partition={}",
+        partition);
+  }
 }
 
 /// They go before their .deleted segment. After another crash they would show a missing segment.
@@ -56,17 +75,15 @@ runtime::Task<Result<std::shared_ptr<PartitionLog>>> PartitionLog::open(Environm
                                                                         OpenLog request) {
   TopicPartition partition = request.partition;
   LogRecovery recovery(environment, std::move(request));
-  CO_TRY(LogState state, co_await recovery.run());
+  Aborts indexed;
+  CO_TRY(LogState state, co_await recovery.run(indexed));
   std::shared_ptr<PartitionLog> log(
       new PartitionLog(environment, health, std::move(partition), std::move(state)));
   if (log->log_start_ > log->log_end_) {
     Truncation truncation(*log);
     CO_TRY(co_await truncation.restart_at(log->log_start_));
   }
-  if (log->damage().loss()) {
-    CO_TRY(co_await restore_abort_markers(*log, recovery.take_indexed_aborts()));
-  }
-  co_return log;
+  co_return co_await restore_abort_markers(std::move(log), std::move(indexed));
 }
 
 LogRecovery::LogRecovery(Environment& environment, OpenLog request)
@@ -77,7 +94,7 @@ LogRecovery::LogRecovery(Environment& environment, OpenLog request)
              .producers = log::ProducerState(request_.options->producers),
              .recovery_point = RecoveryPoint(request_.recovery_point)} {}
 
-runtime::Task<Result<LogState>> LogRecovery::run() {
+runtime::Task<Result<LogState>> LogRecovery::run(Aborts& indexed) {
   CO_TRY(co_await read_directory());
   CO_TRY(co_await read_partition_metadata());
   CO_TRY(co_await finish_discard(environment_.disk, files_.directory(), names_));
@@ -102,11 +119,8 @@ runtime::Task<Result<LogState>> LogRecovery::run() {
         request_.partition, found_.start, found_.end);
     found_.start = files_.first_base();
   }
-  if (!clean && request_.only_copy) {
-    indexed_aborts_ =
-        co_await read_indexed_aborts(environment_.disk, files_, request_.recovery_point);
-  }
   if (!clean) {
+    indexed = co_await read_indexed_aborts(environment_.disk, files_, request_);
     CO_TRY(co_await recover());
   }
   // Closing a log that was never written to syncs nothing.
@@ -313,17 +327,9 @@ runtime::Task<Result<>> LogRecovery::read_segments() {
       files_.add(std::move(segment));
     }
   }
-  TransactionIndexSums sums;
-  if (names_.contains(transaction_index_sums_name)) {
-    CO_TRY(sums, co_await read_transaction_index_sums(environment_.disk, files_));
-  }
-  MissingSegments missing(environment_, request_, files_, names_, sums);
+  MissingSegments missing(environment_, request_, files_, names_);
   CO_TRY(co_await missing.find(saved_epochs_, let_go_));
-  for (const auto& segment : files_.segments()) {
-    if (!segment->damage.is_placeholder) continue;
-    std::erase(orphans, log::file_name(segment->base_offset, FileKind::transaction_index));
-  }
-  assign_transaction_index_sums(files_, sums);
+  keep_aborts_of_placeholders(files_, orphans);
   if (names_.contains(unfinished_copy)) orphans.emplace_back(unfinished_copy);
   for (const std::string& name : orphans) {
     CO_TRY(co_await environment_.disk.remove(files_.path(name)));
@@ -383,16 +389,7 @@ runtime::Task<Result<>> LogRecovery::complete_epochs(std::optional<log::EpochCac
       !request_.clean_shutdown && request_.recovery_point <= files_.first_base();
   if (known || empty || all_scanned) co_return Result<>();
   epochs_.clear();
-  if (saved) {
-    logging::info(
-        "rebuilding the leader epochs below a log start offset that was not saved: "
-        "partition={}",
-        request_.partition);
-  } else {
-    logging::warn(
-        "the leader epoch checkpoint is lost, rebuilding it from the batches: partition={}",
-        request_.partition);
-  }
+  report_epoch_rebuild(request_.partition, saved);
   co_return co_await rebuild_epochs();
 }
 

@@ -21,10 +21,8 @@ class LogRecovery {
  public:
   LogRecovery(Environment& environment, OpenLog request);
 
-  /// Once.
-  runtime::Task<Result<LogState>> run();
-  /// After run(): what an only copy's transaction indexes listed before its recovery.
-  Aborts take_indexed_aborts() { return std::move(indexed_aborts_); }
+  /// Once. `indexed` gets what an only copy's transaction indexes listed before its recovery.
+  runtime::Task<Result<LogState>> run(Aborts& indexed);
 
  private:
   /// Where the scan of a segment begins.
@@ -87,7 +85,6 @@ class LogRecovery {
   std::set<Offset> let_go_;  // bases of .deleted segments
   Offset known_end_{0};      // below it all was flushed
   log::EpochCache epochs_, saved_epochs_;
-  Aborts indexed_aborts_;
   Offset next_offset_{0};
   Offset batches_end_{0};  // of those scanned; segments that were cleaned empty may follow
   Epoch epoch_ = no_epoch;

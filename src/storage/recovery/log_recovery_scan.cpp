@@ -27,6 +27,14 @@ bool has_transactions(const LogFiles& files, const log::ProducerState& producers
          std::ranges::any_of(producers.entries(), is_transactional);
 }
 
+/// A placeholder keeps the aborts of the segment that it replaces.
+runtime::Task<Result<>> index_empty_segment(Segment& segment, std::string directory) {
+  if (!segment.damage.is_placeholder)
+    segment.set_indexes(std::make_shared<SegmentIndexes>(segment.base_offset));
+  CO_TRY(co_await segment.indexes(directory));
+  co_return Result<>();
+}
+
 }  // namespace
 
 runtime::Task<Result<>> LogRecovery::recover() {
@@ -188,11 +196,7 @@ runtime::Task<Result<>> LogRecovery::yield_or_give_up() {
 runtime::Task<Result<bool>> LogRecovery::scan(std::shared_ptr<Segment> segment, ScanStart start) {
   segment->stale_index_files = true;
   if (segment->size == 0) {
-    if (segment->damage.is_placeholder) {
-      CO_TRY(co_await segment->indexes(files_.directory()));
-    } else {
-      segment->set_indexes(std::make_shared<SegmentIndexes>(segment->base_offset));
-    }
+    CO_TRY(co_await index_empty_segment(*segment, files_.directory()));
     next_offset_ = std::max(next_offset_, segment->base_offset);
     co_return true;
   }

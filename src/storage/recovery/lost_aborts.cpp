@@ -10,9 +10,11 @@
 
 namespace cairn::storage {
 
-runtime::Task<Aborts> read_indexed_aborts(runtime::Disk& disk, const LogFiles& files, Offset from) {
+runtime::Task<Aborts> read_indexed_aborts(runtime::Disk& disk, const LogFiles& files,
+                                          const OpenLog& request) {
   Aborts all;
-  for (std::size_t i = files.index_of(from); i < files.segments().size(); ++i) {
+  if (!request.only_copy) co_return all;
+  for (std::size_t i = files.index_of(request.recovery_point); i < files.segments().size(); ++i) {
     const Segment& segment = *files.segments()[i];
     if (!segment.has_transaction_index) continue;
     std::string name = segment.path(files.directory(), log::FileKind::transaction_index);
@@ -24,7 +26,9 @@ runtime::Task<Aborts> read_indexed_aborts(runtime::Disk& disk, const LogFiles& f
   co_return all;
 }
 
-runtime::Task<Result<>> restore_abort_markers(PartitionLog& log, Aborts indexed) {
+namespace {
+
+runtime::Task<Result<>> append_abort_markers(PartitionLog& log, Aborts indexed) {
   std::erase_if(indexed, [&log](const auto& entry) { return entry.last_offset < log.log_end(); });
   const auto latest = log.epochs().latest();
   if (indexed.empty() || !latest) co_return Result<>();
@@ -50,6 +54,16 @@ runtime::Task<Result<>> restore_abort_markers(PartitionLog& log, Aborts indexed)
   }
   const Result<> flushed = co_await log.flush();
   co_return flushed || runtime::is_no_space(flushed.error()) ? Result<>() : flushed;
+}
+
+}  // namespace
+
+runtime::Task<Result<std::shared_ptr<PartitionLog>>> restore_abort_markers(
+    std::shared_ptr<PartitionLog> log, Aborts indexed) {
+  if (log->damage().loss()) {
+    CO_TRY(co_await append_abort_markers(*log, std::move(indexed)));
+  }
+  co_return log;
 }
 
 }  // namespace cairn::storage

@@ -10,10 +10,13 @@ namespace cairn::storage {
 
 using Aborts = std::vector<log::AbortedTransaction>;
 
-/// The entries of the transaction indexes from the segment with `from` on. An invalid or unreadable
-/// index has none.
-runtime::Task<Aborts> read_indexed_aborts(runtime::Disk& disk, const LogFiles& files, Offset from);
-/// Aborts each open transaction that has an entry beyond the log's end. A full disk is no failure.
-runtime::Task<Result<>> restore_abort_markers(PartitionLog& log, Aborts indexed);
+/// The entries of an only copy's transaction indexes, from the recovery point's segment on. An
+/// invalid or unreadable index has none.
+runtime::Task<Aborts> read_indexed_aborts(runtime::Disk& disk, const LogFiles& files,
+                                          const OpenLog& request);
+/// After a loss, aborts each open transaction that has an entry beyond the log's end. Returns the
+/// log. A full disk is no failure.
+runtime::Task<Result<std::shared_ptr<PartitionLog>>> restore_abort_markers(
+    std::shared_ptr<PartitionLog> log, Aborts indexed);
 
 }  // namespace cairn::storage

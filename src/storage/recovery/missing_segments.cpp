@@ -17,6 +17,16 @@ using log::FileKind;
 
 runtime::Task<Result<>> MissingSegments::find(const log::EpochCache& saved,
                                               const std::set<Offset>& retired) {
+  if (names_.contains(transaction_index_sums_name)) {
+    CO_TRY(aborts_, co_await read_transaction_index_sums(environment_.disk, files_));
+  }
+  CO_TRY(co_await place(saved, retired));
+  assign_transaction_index_sums(files_, aborts_);
+  co_return Result<>();
+}
+
+runtime::Task<Result<>> MissingSegments::place(const log::EpochCache& saved,
+                                               const std::set<Offset>& retired) {
   const std::set<Offset> orphans = report_orphans(retired);
   if (files_.segments().empty()) co_return Result<>();
   if (request_.partition.topic == log::metadata_topic_name) co_return Result<>();

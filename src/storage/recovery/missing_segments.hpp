@@ -20,19 +20,16 @@ class MissingSegments {
   using Names = std::set<std::string, std::less<>>;
 
   /// `files` has the segments that exist. New markers are added to `names`.
-  MissingSegments(Environment& environment, const OpenLog& request, LogFiles& files, Names& names,
-                  const TransactionIndexSums& aborts)
-      : environment_(environment),
-        request_(request),
-        files_(files),
-        names_(names),
-        aborts_(aborts) {}
+  MissingSegments(Environment& environment, const OpenLog& request, LogFiles& files, Names& names)
+      : environment_(environment), request_(request), files_(files), names_(names) {}
 
   /// Once. Records the lost ranges in the log's damage, also those of an earlier start.
+  /// Gives each segment, also a placeholder, the checksum of its transaction index.
   /// `retired` has the base offsets of the .deleted segments.
   runtime::Task<Result<>> find(const log::EpochCache& saved, const std::set<Offset>& retired);
 
  private:
+  runtime::Task<Result<>> place(const log::EpochCache& saved, const std::set<Offset>& retired);
   std::set<Offset> report_orphans(const std::set<Offset>& retired) const;
   runtime::Task<Result<>> find_inner(std::set<Offset> suspects);
   bool had_aborts(Offset base) const;
@@ -49,7 +46,7 @@ class MissingSegments {
   const OpenLog& request_;
   LogFiles& files_;
   Names& names_;
-  const TransactionIndexSums& aborts_;
+  TransactionIndexSums aborts_;
   log::SegmentList list_;  // empty if the file is missing or corrupt
   bool is_list_current_ = false;
 };

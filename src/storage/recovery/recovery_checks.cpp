@@ -137,7 +137,7 @@ runtime::Task<Result<CleanEnd>> read_clean_end(Environment& environment, const O
                    last->size);
   log::SegmentScan scan(last->base_offset, last->base_offset, no_epoch);
   walk.check_with(scan);  // a damaged offset must not become the log's end
-  bool more = true, follows_gap = false;
+  bool more = true, follows_gap = false, lacks_epoch = false;
   while (more) {
     while (const auto batch = walk.next()) {
       const bool is_indexed = entry && walk.batch_position() == entry->position;
@@ -145,6 +145,7 @@ runtime::Task<Result<CleanEnd>> read_clean_end(Environment& environment, const O
           is_indexed ? batch->last_offset() > entry->offset : batch->base_offset() > found.end;
       found.end = batch->next_offset();
       const Epoch epoch = batch->leader_epoch();
+      lacks_epoch = epochs.epoch_of(batch->last_offset()).value_or(no_epoch) < epoch;
       found.has_wrong_epoch =
           epoch != no_epoch && epochs.epoch_of(batch->last_offset()).value_or(epoch) != epoch;
     }
@@ -154,10 +155,14 @@ runtime::Task<Result<CleanEnd>> read_clean_end(Environment& environment, const O
     logging::warn("the leader epoch checkpoint contradicts the last batch: partition={}",
                   request.partition);
   }
-  const bool is_raised = follows_gap && found.end > known_end;
+  // A clean shutdown records the log's end, so batches behind it show that the marker is stale.
+  const bool is_raised = found.end > known_end && (follows_gap || known_end > Offset(0));
+  // A follower that reports a wrong last epoch keeps the records that its leader lacks. A scan
+  // restores a missing epoch, but would truncate the batches below a raised one.
+  const bool misleads_leader = lacks_epoch && !request.only_copy;
   // The indexes of a log that ends early have entries for offsets that new batches will take.
   const bool ends_early = found.end < known_end || (entry && found.end <= entry->offset);
-  if (walk.position() != last->size || ends_early || is_raised) {
+  if (walk.position() != last->size || ends_early || is_raised || misleads_leader) {
     logging::warn("the log is inconsistent with a clean shutdown: partition={}", request.partition);
     found.is_consistent = false;
     co_return found;

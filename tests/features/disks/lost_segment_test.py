@@ -102,7 +102,8 @@ def test_a_coordinator_does_not_load_past_a_segment_that_has_vanished() -> None:
         assert wait_until(committed, "a coordinator") == (0, 20)
 
 
-@pytest.mark.parametrize(("lost", "code"), [("00000000000000000000.log", "replica_lost_records"), ("partition.metadata", "partition_offline")])
+@pytest.mark.parametrize(("lost", "code"),
+                         [("00000000000000000000.log", "replica_lost_records"), ("partition.metadata", "partition_offline")])
 def test_the_diagnosis_shows_what_an_only_copy_lacked_at_its_start(lost: str, code: str) -> None:
     with disk_cluster(size=1) as cluster:
         node, = cluster.nodes

@@ -136,6 +136,15 @@ TEST_F(LossMarkerTest, a_truncation_keeps_no_hole_of_a_raised_batch_that_recover
   EXPECT_EQ(log().log_end(), Offset(22));
 }
 
+TEST_F(LossMarkerTest, a_clean_start_takes_the_last_epoch_from_the_batches_if_its_file_lacks_it) {
+  fill();
+  for (const char* epochs : {"0\n0\n", "0\n1\n2 0\n"}) {
+    restart_with("/data/topic-0/leader-epoch-checkpoint", to_bytes(epochs));
+    EXPECT_EQ(log().epochs().latest().value().epoch, Epoch(4)) << epochs;
+    EXPECT_EQ(log().log_end(), Offset(24));
+  }
+}
+
 TEST_F(LossMarkerTest, recovery_does_not_accept_a_raised_last_batch_beyond_the_checkpoints) {
   fill();
   flip(11, record::layout::base_offset + 7, 3);

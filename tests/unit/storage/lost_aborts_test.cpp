@@ -264,6 +264,17 @@ TEST_F(LostAborts, a_patch_corrects_the_transactions_that_a_truncation_rebuilt_w
   EXPECT_EQ(aborted.front().first_offset, Offset(3));
 }
 
+TEST_F(LostAborts, a_stale_shutdown_marker_hides_no_abort_behind_the_recovery_point) {
+  write();
+  end(ControlType::commit);
+  stage.reopen();
+  write();
+  end(ControlType::abort);
+  flush_and_kill();
+  ASSERT_TRUE(stage.open(Offset(2), Offset(0), true));
+  EXPECT_EQ(stage.run(stage.log()->aborted_transactions(Offset(2), Offset(3))).value().size(), 1U);
+}
+
 TEST_F(LostAborts, an_intact_index_is_not_rebuilt_for_a_marker_without_records) {
   write();
   end(ControlType::abort);
