@@ -6,6 +6,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 
 #include "log/lost_segment.hpp"
 #include "log/segment_walk.hpp"
@@ -208,7 +209,7 @@ runtime::Task<Result<bool>> LogRecovery::scan(std::shared_ptr<Segment> segment, 
   } else {
     CO_TRY(const auto indexes, co_await segment->indexes(files_.directory()));
     indexes->offsets.truncate_to_position(static_cast<std::uint32_t>(start.position + 1));
-    indexes->times.truncate_to(indexes->offsets.last()->offset + 1);
+    indexes->times.truncate_to(required(indexes->offsets.last()).offset + 1);
     log::truncate_transaction_index(indexes->aborted, start.offset);
     indexes->offsets_written = std::min(indexes->offsets_written, indexes->offsets.entries());
     indexes->times_written = std::min(indexes->times_written, indexes->times.entries());
