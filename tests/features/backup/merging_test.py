@@ -49,9 +49,16 @@ def test_packs_are_merged_again_and_again_and_a_writer_builds_on_them(cli, backu
 
 def test_a_corrupt_pack_stays_and_the_others_are_merged(cli, backup, target):
     expected = write_chains(cli, backup, 5)
-    pack = backup.files("packs")[2]
+    oldest_kept = cli.json("backup", "prune", backup.url, *PRUNE, "--dry-run")["oldest"]["point"]
+    points, packs = backup.files("points"), backup.files("packs")
+    pack = packs[2]
     content = pack.read_bytes()
     pack.write_bytes(content[:-1] + bytes([content[-1] ^ 1]))
+    # Only the points before the corrupt pack can be restored, so prune keeps them.
+    assert pack.name[:12] in refusal(cli, "backup", "prune", backup.url, *PRUNE)
+    assert (backup.files("points"), backup.files("packs")) == (points, packs)
+    for point in points[:oldest_kept - 1]:
+        point.unlink()
     assert pack.name in cli("backup", "prune", backup.url, *PRUNE, code=1)
     assert len(backup.files("packs")) == 3
     pack.write_bytes(content)
