@@ -5,6 +5,8 @@
 
 #include <cairn/controller/controller.hpp>
 #include <cairn/protocol/messages/create_topics.hpp>
+#include <cairn/protocol/messages/find_coordinator.hpp>
+#include <cairn/protocol/messages/offset_fetch.hpp>
 #include <cairn/protocol/messages/produce.hpp>
 #include <cairn/record/builder.hpp>
 #include <cairn/transport/peer.hpp>
@@ -171,6 +173,36 @@ TEST_F(Awakened, takes_no_records_for_what_another_leads_by_now_L41) {
   ASSERT_TRUE(scene_.cluster.run_until([&] { return response.has_value(); }, 5s));
   EXPECT_EQ(response->responses.at(0).partition_responses.at(0).error_code,
             ErrorCode::not_leader_or_follower);
+}
+
+TEST_F(Awakened, returns_no_offsets_of_a_group_that_has_another_coordinator) {
+  scene_.cluster.start_all();
+  ASSERT_TRUE(scene_.all_ready());
+  const auto coordinator = [&](int asked) {
+    protocol::FindCoordinatorRequest request;
+    request.coordinator_keys = {"readers"};
+    std::optional<protocol::FindCoordinatorResponse> found;
+    send(asked, std::move(request), found);
+    EXPECT_TRUE(scene_.cluster.run_until([&] { return found.has_value(); }, 20s));
+    return found.value().coordinators.at(0).node_id;
+  };
+  coordinator(1);  // creates the topic of the offsets
+  scene_.cluster.run_for(5s);
+  const int victim = coordinator(1);
+  protocol::OffsetFetchRequest request;
+  request.groups.emplace_back().group_id = "readers";
+  std::optional<protocol::OffsetFetchResponse> response;
+  waits_ = true;
+  send(victim, std::move(request), response);
+  scene_.cluster.run_for(100ms);
+  scene_.world.pause(QuorumCluster::host(victim));
+  waits_ = false;
+  scene_.cluster.run_for(5s);
+  ASSERT_NE(coordinator(victim == 1 ? 2 : 1), victim);
+  ASSERT_FALSE(response);
+  scene_.world.resume(QuorumCluster::host(victim));
+  ASSERT_TRUE(scene_.cluster.run_until([&] { return response.has_value(); }, 5s));
+  EXPECT_EQ(response.value().groups.at(0).error_code, ErrorCode::not_coordinator);
 }
 
 }  // namespace silence_test

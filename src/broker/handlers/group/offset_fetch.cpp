@@ -104,6 +104,8 @@ OffsetFetchResponse as_only_group(Fetched group, AskedGroup asked, std::int16_t 
 
 runtime::Task<OffsetFetchResponse> handle(Broker& broker, const RequestContext& context,
                                           OffsetFetchRequest request) {
+  // A replaced coordinator would return old offsets, and the group would process records again.
+  if (!broker.stall_guard.is_over()) co_await broker.stall_guard.wait();
   const auto image = broker.image();
   const bool one = context.version < first_with_groups;
   using coordinator::Stability;
