@@ -66,8 +66,9 @@ constexpr DamageText behind_log{
     "cairn log rescue --help"};
 constexpr DamageText unopened{
     "broker {0} is the leader of {1}, but does not serve it",
-    "the broker cannot open the log, and its own log has the cause at `cannot open the log`; "
-    "restore a missing or invalid partition.metadata from a backup, and restart the broker",
+    "the broker cannot open the log; its own log has the cause and the remedy. Restore a "
+    "partition.metadata only if it has the topic ID that `cairn topic describe` shows: with that "
+    "of an earlier topic, the broker deletes the partition",
     "cairn log verify --help"};
 
 class DamageRules {

@@ -157,8 +157,8 @@ runtime::Task<bool> ReplicaDisposal::dispose_of_unidentified(Unknown unknown,
   }
   logging::error(
       "{}/partition.metadata: {}: the topic ID is unknown, so the partition stays offline. Stop "
-      "the node and restore the file from a backup, or move the directory away to continue "
-      "without its records",
+      "the node and restore the file from a backup with the topic's current ID, or move the "
+      "directory away to continue without its records",
       unknown.path, unknown.id.error().why);
   co_return false;
 }

@@ -262,6 +262,7 @@ TEST_F(StorageCauses, a_loss_is_over_once_it_is_replicated_again) {
 TEST_F(StorageCauses, leader_cannot_open_its_log) {
   report(3).damaged_replicas = {{.partition = orders(0), .is_unopened = true}};
   expect(Code::partition_offline, "cannot open the log");
+  expect(Code::partition_offline, "only if it has the topic ID");
 }
 
 TEST_F(StorageCauses, metadata_was_restored) {
