@@ -17,7 +17,8 @@ UNITS = ("cairnd", "cairn-backup")
 PATH = "/opt/cairn/bin:/usr/sbin:/usr/bin"
 FILES = {"etc/passwd": "root:x:0:0::/root:/bin/sh\n", "etc/group": "root:x:0:\n", "etc/hosts": "127.0.0.1 localhost\n",
          "etc/os-release": "ID=test\n", "etc/machine-id": "", "opt/cairn/bin/cairn": "", "opt/cairn/bin/cairnd": "",
-         "etc/systemd/system.conf": "[Manager]\nLogTarget=null\nShowStatus=no\n",
+         # A program of the preset coverage would leave its counts in the service's private /tmp.
+         "etc/systemd/system.conf": "[Manager]\nLogTarget=null\nShowStatus=no\nDefaultEnvironment=LLVM_PROFILE_FILE=/dev/null\n",
          **{f"etc/systemd/system/{name}.target": "[Unit]\nDefaultDependencies=no\n" for name in ("default", "sysinit", "basic")}}
 BOOT = f"""mount --bind "$0" "$0" && cd "$0"
 mkdir -p usr proc sys dev run old home root var/log var/lib/dpkg etc/cairn && mkdir -m 1777 tmp var/tmp
