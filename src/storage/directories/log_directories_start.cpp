@@ -32,6 +32,16 @@ HistoryEvent journal_loss(const TopicPartition& partition) {
           .detail = "the journal of its log directory was corrupt"};
 }
 
+/// The files that have overruled the checkpoint can disagree after the next crash.
+runtime::Task<Result<>> save_corrected_start(LogDirectory& directory, const PartitionLog& log) {
+  const Offset checkpointed =
+      directory.checkpointed(log::Checkpoint::log_start, log.partition()).value_or(Offset(0));
+  if (log.log_start() <= std::max(checkpointed, log.files().first_base())) co_return Result<>();
+  directory.offsets(log::Checkpoint::log_start)[log.partition()] = log.log_start();
+  const Result<> saved = co_await directory.health.save_log_starts();
+  co_return saved || runtime::is_no_space(saved.error()) ? Result<>() : saved;
+}
+
 }  // namespace
 
 runtime::Task<StartResult<>> LogDirectories::lock() {
@@ -242,6 +252,10 @@ runtime::Task<Result<>> LogDirectories::load_log(LogDirectory& directory, Found&
     directory.offsets(Checkpoint::recovery_point)[found.partition] = (*opened)->flushed();
     const Result<> lowered = co_await write_checkpoint_of(directory, Checkpoint::recovery_point);
     if (!lowered) opened = std::unexpected(lowered.error());
+  }
+  if (opened) {
+    const Result<> saved = co_await save_corrected_start(directory, **opened);
+    if (!saved) opened = std::unexpected(saved.error());
   }
   if (!opened) {
     if (progress && progress->abandoned) co_return std::unexpected(opened.error());

@@ -64,6 +64,18 @@ TEST(RestartCrash, marks_no_loss_of_committed_records_that_a_follower_has_just_f
   EXPECT_FALSE(node->find(key)->damage().loss());
 }
 
+TEST(RestartCrash, a_log_start_that_has_overruled_its_checkpoint_survives_another_fault) {
+  Directories node;
+  ASSERT_TRUE(node.stage.run(committed_log(node)->advance_log_start(Offset(12))));
+  for (const char* file :
+       {"/a/log-start-offset-checkpoint", "/a/topic-0/leader-epoch-checkpoint"}) {
+    node.kill();
+    node.stage.machine().damage(file, to_bytes("garbage"));
+    ASSERT_TRUE(node.start());
+    EXPECT_EQ(node->find(key)->log_start(), Offset(12)) << file;
+  }
+}
+
 TEST(RestartCrash, a_later_checkpoint_reveals_a_loss_again) {
   Directories node;
   committed_log(node);
