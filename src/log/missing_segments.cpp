@@ -44,12 +44,18 @@ std::optional<SegmentList> decode_segment_list(BytesView file) {
 bool is_current(const SegmentList& recorded, const SegmentList& found) {
   if (MUTANT("SEG5")) return true;
   if (found.clean_point > recorded.clean_point) return false;
-  // A cleaner that was killed has replaced segments, but has not saved its clean point.
-  return std::ranges::all_of(found.sizes, [&](const auto& segment) {
-    const auto listed = recorded.sizes.find(segment.first);
-    return segment.second == 0 || listed == recorded.sizes.end() ||
-           listed->second == segment.second;
-  });
+  // A cleaner that was killed has not saved its clean point. It shows by a merge, or by more
+  // changed segments than one fault explains.
+  int changed = 0;
+  for (const auto& [base, size] : found.sizes) {
+    const auto listed = recorded.sizes.find(base);
+    if (size == 0 || listed == recorded.sizes.end() || listed->second == size) continue;
+    const auto successor = std::next(listed);
+    const bool is_merged =
+        successor != recorded.sizes.end() && !found.sizes.contains(successor->first);
+    if (is_merged || ++changed > 1) return false;
+  }
+  return true;
 }
 
 std::optional<Offset> missing_start(const StartEvidence& found) {

@@ -15,23 +15,14 @@
 #include "missing_segments.hpp"
 #include "rebuild_marker.hpp"
 #include "recovery_checks.hpp"
+#include "retired_segments.hpp"
+#include "saved_epochs.hpp"
 
 namespace cairn::storage {
 
 using log::FileKind;
 
 namespace {
-
-/// Nothing if the file is missing or invalid.
-runtime::Task<Result<std::optional<log::EpochCache>>> read_epoch_checkpoint(
-    runtime::Disk& disk, const LogFiles& files, const FileNames& names) {
-  if (!names.contains(log::file_names::leader_epochs)) co_return std::nullopt;
-  std::string name = files.path(log::file_names::leader_epochs);
-  CO_TRY(const Bytes content, co_await runtime::read_file(disk, std::move(name)));
-  const auto entries = log::decode_epoch_checkpoint(content);
-  if (!entries) co_return std::nullopt;
-  co_return log::EpochCache(*entries);
-}
 
 void keep_aborts_of_placeholders(const LogFiles& files, std::vector<std::string>& orphans) {
   for (const auto& segment : files.segments()) {
@@ -51,21 +42,6 @@ void report_epoch_rebuild(const TopicPartition& partition,
         "the leader epoch checkpoint is lost, rebuilding it from the batches: partition={}",
         partition);
   }
-}
-
-/// They go before their .deleted segment. After another crash they would show a missing segment.
-runtime::Task<Result<>> remove_retired_indexes(runtime::Disk& disk, const LogFiles& files,
-                                               const std::set<Offset>& retired, FileNames& names) {
-  constexpr FileKind kinds[] = {FileKind::offset_index, FileKind::time_index};
-  for (const Offset base : retired) {
-    if (names.contains(log::file_name(base, FileKind::segment))) continue;
-    for (const FileKind kind : kinds) {
-      const std::string name = log::file_name(base, kind);
-      if (names.erase(name) == 0) continue;
-      CO_TRY(co_await disk.remove(files.path(name)));
-    }
-  }
-  co_return Result<>();
 }
 
 }  // namespace
@@ -107,7 +83,7 @@ runtime::Task<Result<LogState>> LogRecovery::run(Aborts& indexed) {
   known_end_ = known_end();
   CleanEnd stopped{.end = found_.end};
   if (request_.clean_shutdown) {
-    CO_TRY(stopped, co_await read_clean_end(environment_, request_, files_, epochs_, known_end_));
+    CO_TRY(stopped, co_await check_clean_end());
   }
   const bool clean = stopped.is_consistent;
   found_.end = stopped.end;
@@ -199,7 +175,7 @@ runtime::Task<Result<>> LogRecovery::read_directory() {
   if (!leftovers) co_return Result<>();
   CO_TRY(co_await finish_retention());
   CO_TRY(co_await keep_transactions());
-  CO_TRY(co_await remove_retired_indexes(environment_.disk, files_, let_go_, names_));
+  CO_TRY(co_await settle_retired_segments(environment_.disk, request_, files_, let_go_, names_));
   co_return co_await finish_swaps(environment_, files_.directory(), names_);
 }
 
@@ -382,47 +358,19 @@ runtime::Task<Result<>> LogRecovery::complete_epochs(std::optional<log::EpochCac
   bool known = saved.has_value();
   const bool empty = files_.segments().size() == 1 && files_.segments().front()->size == 0;
   if (known && !request_.clean_shutdown) {
-    CO_TRY(known, co_await epochs_cover_start());
+    CO_TRY(known, co_await epochs_cover_start(environment_, files_, epochs_, request_.log_start));
   }
   // They are written with the first flush; what was never flushed is scanned.
   const bool all_scanned =
       !request_.clean_shutdown && request_.recovery_point <= files_.first_base();
   if (known || empty || all_scanned) co_return Result<>();
-  epochs_.clear();
   report_epoch_rebuild(request_.partition, saved);
   co_return co_await rebuild_epochs();
 }
 
-/// A trim is in the epochs' file at once, among the log starts later: a crash comes between them,
-/// and the log's first batch has no epoch. Where the cleaner took the first batches it has one,
-/// though that begins above the log start.
-runtime::Task<Result<bool>> LogRecovery::epochs_cover_start() {
-  const auto first = epochs_.earliest();
-  const Offset start = std::max(request_.log_start, files_.first_base());
-  if (!first || first->start_offset <= start) co_return true;
-  for (std::size_t i = files_.index_of(start); i < files_.segments().size(); ++i) {
-    const std::shared_ptr<Segment> segment = files_.segments()[i];
-    if (segment->base_offset >= first->start_offset) break;
-    std::uint64_t position = 0;
-    if (segment->base_offset < start) {
-      CO_TRY(const auto indexes, co_await segment->indexes(files_.directory()));
-      position = indexes->offsets.lookup(start).position;
-    }
-    CO_TRY(auto file, co_await segment->file(files_.directory()));
-    SegmentWalk walk(environment_, std::move(file), segment->base_offset, position, segment->size);
-    CO_TRY(auto batch, co_await walk.next_whole());
-    while (batch && batch->next_offset() <= start) {
-      CO_TRY(batch, co_await walk.next_whole());
-    }
-    if (batch) {
-      co_return batch->leader_epoch() == no_epoch || batch->base_offset() >= first->start_offset;
-    }
-  }
-  co_return true;
-}
-
 /// Reads, and cuts nothing: what is flushed is not to be judged here.
 runtime::Task<Result<>> LogRecovery::rebuild_epochs() {
+  epochs_.clear();
   for (const auto& segment : files_.segments()) {
     if (!request_.clean_shutdown && segment->base_offset > request_.recovery_point) break;
     CO_TRY(auto file, co_await segment->file(files_.directory()));
@@ -445,6 +393,19 @@ runtime::Task<Result<>> LogRecovery::rebuild_epochs() {
 }
 
 // ---- after a clean stop ----
+
+/// A follower that reports too high a last epoch would keep the records that its leader lacks.
+runtime::Task<Result<CleanEnd>> LogRecovery::check_clean_end() {
+  CO_TRY(const CleanEnd found,
+         co_await read_clean_end(environment_, request_, files_, epochs_, known_end_));
+  if (!found.has_wrong_epoch || request_.only_copy) co_return found;
+  CO_TRY(const bool is_raised,
+         co_await has_raised_entry(environment_, files_, epochs_, found.end - 1, found.epoch));
+  if (!is_raised) co_return found;
+  logging::warn("rebuilding the leader epochs from the batches: partition={}", request_.partition);
+  CO_TRY(co_await rebuild_epochs());
+  co_return found;
+}
 
 runtime::Task<Result<>> LogRecovery::rebuild_missing_indexes() {
   const std::vector<std::shared_ptr<Segment>> segments = files_.segments();

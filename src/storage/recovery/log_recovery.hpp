@@ -14,6 +14,7 @@
 
 #include "log/segment.hpp"
 #include "lost_aborts.hpp"
+#include "recovery_checks.hpp"
 
 namespace cairn::storage {
 
@@ -47,7 +48,7 @@ class LogRecovery {
   Result<> check_end() const;
   std::unexpected<Error> refuse_missing(const Segment& before, Offset from, Offset end) const;
   runtime::Task<Result<>> complete_epochs(std::optional<log::EpochCache> saved);
-  runtime::Task<Result<bool>> epochs_cover_start();
+  runtime::Task<Result<CleanEnd>> check_clean_end();
   runtime::Task<Result<>> rebuild_epochs();
   runtime::Task<Result<>> recover();
   runtime::Task<Result<ScanStart>> prepare_scan();

@@ -135,11 +135,11 @@ runtime::Task<Result<>> MissingSegments::find_after(std::shared_ptr<Segment> seg
   const Offset base = segment->base_offset;
   if (names_.contains(missing_marker_name(base)) && segment->size == 0) co_return Result<>();
   CO_TRY(const std::set<Offset> lost, co_await lost_bases_between(base, next));
-  const bool has_shrunk = segment->size < listed_size(base);
+  const bool has_changed = list_.sizes.contains(base) && segment->size != listed_size(base);
   if (lost.empty() && segment->size > 0 && segment->size == listed_size(base)) co_return Result<>();
   // A power loss can take the list. Only the last batches are read then, to keep the start short.
   Result<std::uint64_t> from = 0;
-  if (lost.empty() && !has_shrunk)
+  if (lost.empty() && !has_changed)
     from = co_await segment->last_indexed_position(files_.directory());
   CO_TRY(SegmentEnd end,
          co_await find_segment_end(environment_, files_.directory(), *segment, from.value_or(0)));
@@ -153,11 +153,21 @@ runtime::Task<Result<>> MissingSegments::find_after(std::shared_ptr<Segment> seg
   }
   if (end.next >= next) co_return Result<>();
   CO_TRY(const Offset indexed, co_await last_indexed_offset(base));
-  if (indexed >= end.next || (has_shrunk && is_list_current_))
+  if (indexed >= end.next || (has_changed && is_list_current_) || lacks_roll(base, next))
     co_return co_await add_placeholder(end.next);
   const auto first = lost.lower_bound(end.next);
   if (first == lost.end()) co_return Result<>();
   co_return co_await add_placeholder(*first);
+}
+
+/// Whether only the journal's replay has put the segment `next` behind the one at `base`, as in a
+/// directory that is an older copy. A roll would have listed the one, and left files of the other.
+bool MissingSegments::lacks_roll(Offset base, Offset next) const {
+  return !request_.clean_shutdown && !list_.sizes.contains(base) &&
+         next < std::max(request_.recovery_point, request_.high_watermark) &&
+         !names_.contains(log::file_name(next, FileKind::producer_snapshot)) &&
+         !names_.contains(log::file_name(next, FileKind::offset_index)) &&
+         !names_.contains(missing_marker_name(next));
 }
 
 /// The segments between two existing ones that had records, by the list or by their indexes.

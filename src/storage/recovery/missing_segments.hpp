@@ -35,6 +35,7 @@ class MissingSegments {
   bool had_aborts(Offset base) const;
   runtime::Task<Result<>> read_list();
   runtime::Task<Result<>> find_after(std::shared_ptr<Segment> segment, Offset next);
+  bool lacks_roll(Offset base, Offset next) const;
   runtime::Task<Result<std::set<Offset>>> lost_bases_between(Offset base, Offset next);
   runtime::Task<Result<Offset>> last_indexed_offset(Offset base);
   runtime::Task<Result<Bytes>> read_if_present(std::string name);

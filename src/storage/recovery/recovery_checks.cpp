@@ -144,7 +144,7 @@ runtime::Task<Result<CleanEnd>> read_clean_end(Environment& environment, const O
       follows_gap =
           is_indexed ? batch->last_offset() > entry->offset : batch->base_offset() > found.end;
       found.end = batch->next_offset();
-      const Epoch epoch = batch->leader_epoch();
+      const Epoch epoch = found.epoch = batch->leader_epoch();
       lacks_epoch = epochs.epoch_of(batch->last_offset()).value_or(no_epoch) < epoch;
       found.has_wrong_epoch =
           epoch != no_epoch && epochs.epoch_of(batch->last_offset()).value_or(epoch) != epoch;

@@ -30,6 +30,7 @@ runtime::Task<Result<Offset>> confirmed_start(Environment& environment, const Op
 
 struct CleanEnd {
   Offset end;
+  Epoch epoch = no_epoch;        // of the last batch
   bool is_consistent = false;    // with a clean shutdown; otherwise the log must be scanned
   bool has_wrong_epoch = false;  // the last batch and the epoch checkpoint disagree
 };

@@ -25,6 +25,14 @@ TEST(SegmentList, is_outdated_by_another_cleaner_SEG5) {
   EXPECT_FALSE(is_current(recorded, {Offset(10), {{Offset(0), 600}}}));
 }
 
+TEST(SegmentList, stays_current_if_one_segment_has_changed_without_a_merge) {
+  SegmentList found = recorded;
+  found.sizes[Offset(10)] = 300;
+  EXPECT_TRUE(is_current(recorded, found));
+  found.sizes[Offset(0)] = 400;
+  EXPECT_FALSE(is_current(recorded, found));
+}
+
 TEST(MissingStart, is_the_recorded_start_below_the_first_segment) {
   StartEvidence found{.first_base = Offset(20), .first_epoch = Offset(10)};
   EXPECT_EQ(missing_start(found), Offset(10));

@@ -192,6 +192,38 @@ TEST_F(LossMarkerTest, a_clean_shutdown_does_not_vouch_for_a_wrong_last_epoch) {
   EXPECT_TRUE(log().damage().loss());
 }
 
+// As a follower, this replica would keep the records that its leader has replaced.
+TEST_F(LossMarkerTest, a_clean_start_takes_the_last_epoch_from_the_batches_if_its_file_raises_it) {
+  fill();
+  for (const char* epochs : {"0\n2\n2 0\n5 12\n", "0\n3\n2 0\n4 12\n5 22\n", "0\n1\n5 0\n"}) {
+    restart_with("/data/topic-0/leader-epoch-checkpoint", to_bytes(epochs));
+    EXPECT_EQ(log().epochs().latest(), (log::EpochEntry{Epoch(4), Offset(12)})) << epochs;
+    EXPECT_EQ(served(), batches(0, 12));
+  }
+}
+
+TEST_F(LossMarkerTest, a_clean_start_keeps_the_epochs_if_only_the_last_batch_has_a_lower_one) {
+  fill();
+  for (const int epoch : {0, 3}) {
+    Bytes lowered = batch(11), segment = batches(8, 11);
+    record::stamp_leader_epoch(lowered, Epoch(epoch));
+    append(segment, lowered);
+    restart_with(file_of(11), segment);
+    EXPECT_EQ(log().epochs().latest(), (log::EpochEntry{Epoch(4), Offset(12)})) << epoch;
+    EXPECT_TRUE(log().damage().loss());
+  }
+}
+
+TEST_F(LossMarkerTest, a_truncation_behind_unread_corruption_ends_the_log_before_it) {
+  fill();
+  flip(9, record::layout::length, 6);
+  ASSERT_TRUE(stage.run(log().truncate_to(Offset(20))));
+  EXPECT_EQ(log().log_end(), Offset(18));
+  const Bytes rest = batches(9, 12);
+  ASSERT_TRUE(stage.run(log().append_as_follower(rest)));
+  EXPECT_EQ(served(), batches(0, 12));
+}
+
 // The topic was compacted under an earlier cleanup policy.
 TEST_F(LossMarkerTest, a_gap_that_a_follower_has_copied_before_a_crash_is_no_loss) {
   fill();

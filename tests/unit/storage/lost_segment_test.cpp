@@ -26,6 +26,12 @@ class LostSegment : public ::testing::Test, protected CorruptibleLog {
     stage.options = compacted();
     fill();
   }
+  /// The first segment is due for deletion.
+  void fill_beyond_retention() {
+    stage.options.retention.retention_ms = -1;
+    stage.options.retention.retention_bytes = static_cast<std::int64_t>(8 * batch_size());
+    fill();
+  }
   void remove(const std::string& path) { ASSERT_TRUE(stage.run(disk().remove(path))); }
   void remove_all_of(int batch) {
     for (const FileKind kind : {FileKind::segment, FileKind::offset_index, FileKind::time_index}) {
@@ -87,6 +93,62 @@ TEST_F(LostSegment, that_was_shortened_is_found_without_the_list) {
   remove(list_file);
   stage.machine().damage(file_of(4), batches(4, 7));
   expect_lost(14, 16);
+}
+
+// If timestamps do not rise, no index has an entry for the last batches.
+TEST_F(LostSegment, that_was_shortened_behind_its_index_entries_is_found_by_the_list) {
+  fill_compacted();
+  stage.machine().damage(file_of(4), batches(4, 7));
+  stage.machine().damage(file_of(4, FileKind::offset_index), Bytes());
+  stage.machine().damage(file_of(4, FileKind::time_index), Bytes());
+  expect_lost(14, 16);
+}
+
+TEST_F(LostSegment, that_is_its_own_version_from_before_a_merge_is_found_by_the_list) {
+  fill_compacted();
+  remove_all_of(4);
+  const log::SegmentList merged{no_offset, {{Offset(0), 2 * batch_size()}}};
+  stage.machine().damage(list_file, log::encode_segment_list(merged));
+  expect_lost(8, 16);
+}
+
+// The directory is a copy from before the first roll, and the journal has the last segment.
+TEST_F(LostSegment, before_one_that_only_the_journal_has_restored_is_found) {
+  fill_compacted();
+  stage.kill();
+  for (const std::string& path : stage.machine().files_below("/data/topic-0/")) {
+    const auto file = log::parse_file_name(path.substr(path.rfind('/') + 1));
+    if (path == list_file || (file && file->offset > Offset(0) && path != file_of(8)))
+      stage.machine().damage(path, std::nullopt);
+  }
+  stage.boot();
+  ASSERT_TRUE(stage.open(Offset(24)));
+  expect_lost(8, 16);
+}
+
+TEST_F(LostSegment, is_not_reported_by_any_start_after_retention_on_a_full_disk) {
+  fill_beyond_retention();
+  const std::string epochs = "/data/topic-0/leader-epoch-checkpoint";
+  stage.machine().faults().intercepts = [&](std::string_view operation, const std::string& path) {
+    const bool is_refused = operation == "write" && path.starts_with(epochs);
+    return is_refused ? world::CallFault::no_space : world::CallFault::none;
+  };
+  ASSERT_EQ(stage.run(log().delete_old_segments()).value(), 1U);
+  stage.machine().faults() = {};
+  for (int life = 0; life < 2; ++life) {
+    restart();
+    EXPECT_FALSE(log().damage().first_corrupt()) << life;
+    EXPECT_EQ(served(), batches(4, 12)) << life;
+  }
+}
+
+TEST_F(LostSegment, at_the_start_is_not_explained_by_an_earlier_retention) {
+  fill_beyond_retention();
+  ASSERT_EQ(stage.run(log().delete_old_segments()).value(), 1U);
+  ASSERT_TRUE(stage.exists("00000000000000000000.log.deleted"));
+  remove_all_of(4);
+  restart();
+  EXPECT_EQ(log().damage().first_corrupt(), Offset(8));
 }
 
 TEST_F(LostSegment, of_a_compacted_only_copy_is_reported) {
