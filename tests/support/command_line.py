@@ -38,3 +38,19 @@ class Cli:
         finally:
             process.kill()
             process.wait()
+
+
+class KafkaTool(Cli):
+    """Runs `cairn` as one of Kafka's tools, such as "topics"."""
+
+    def __init__(self, name, bootstrap=None):
+        super().__init__(bootstrap, f"kafka-{name}", *(("--bootstrap-server", bootstrap) if bootstrap else ()))
+
+    def command(self, *words):
+        return [str(word) for word in (self.program, *self.options, *words)]
+
+    def __call__(self, *words, code=0, **options):
+        """Both outputs, because the tools differ in where they print errors."""
+        done = self.attempt(*words, **options)
+        assert done.returncode == code, done
+        return done.stdout + done.stderr

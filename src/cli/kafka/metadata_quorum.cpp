@@ -196,7 +196,7 @@ Task<Result<NewVoter>> new_voter(Session& session, std::string file) {
   if (!server.controller_role) {
     co_return invalid("process.roles did not contain 'controller' in configuration file.");
   }
-  NewVoter voter{.id = server.node_id, .directory = {}, .listeners = {}};
+  NewVoter voter{.id = server.node_id, .directory = {}, .listeners = controller_listeners(server)};
   const auto directories = co_await look_at_storage(session, server);
   for (const Storage& found : directories) {
     const bool known = found.path == server.metadata_log.dir && found.meta;
@@ -205,17 +205,6 @@ Task<Result<NewVoter>> new_voter(Session& session, std::string file) {
   if (voter.directory.is_zero()) {
     co_return invalid(fmt::format("No directory id found in {}", server.metadata_log.dir));
   }
-  const auto add = [&](const std::vector<config::ListenerConfig>& listeners) {
-    for (const auto& listener : listeners) {
-      if (!server.is_controller_listener(listener.name)) continue;
-      std::erase_if(voter.listeners,
-                    [&](const auto& other) { return other.name == listener.name; });
-      const std::string host = listener.host.empty() ? "localhost" : listener.host;
-      voter.listeners.push_back({listener.name, {host, listener.port}});
-    }
-  };
-  add(server.listeners);
-  add(server.advertised_listeners);
   co_return voter;
 }
 

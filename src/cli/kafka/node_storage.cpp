@@ -34,6 +34,19 @@ Task<Result<config::ServerConfig>> load_server(Session& session, std::string fil
   co_return *std::move(server);
 }
 
+std::vector<client::ControllerListener> controller_listeners(const config::ServerConfig& server) {
+  std::vector<client::ControllerListener> found;
+  for (const auto* listeners : {&server.listeners, &server.advertised_listeners}) {
+    for (const config::ListenerConfig& listener : *listeners) {
+      if (!server.is_controller_listener(listener.name)) continue;
+      std::erase_if(found, [&](const auto& other) { return other.name == listener.name; });
+      const std::string host = listener.host.empty() ? "localhost" : listener.host;
+      found.push_back({listener.name, {host, listener.port}});
+    }
+  }
+  return found;
+}
+
 Task<std::vector<Storage>> look_at_storage(Session& session, config::ServerConfig server) {
   std::vector<std::string> paths = server.log.dirs;
   paths.push_back(server.metadata_log.dir);

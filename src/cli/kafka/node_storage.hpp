@@ -6,6 +6,7 @@
 #include <optional>
 
 #include <cairn/base/result.hpp>
+#include <cairn/client/admin.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/storage/meta_properties.hpp>
 
@@ -16,6 +17,9 @@ namespace cairn::cli::kafka {
 /// The error lists all problems in the file. The file must set log.dirs or log.dir, because
 /// cairnd's default is not known here.
 runtime::Task<Result<config::ServerConfig>> load_server(Session& session, std::string file);
+
+/// The addresses at which other nodes reach this controller. advertised.listeners takes precedence.
+std::vector<client::ControllerListener> controller_listeners(const config::ServerConfig& server);
 
 /// What was found in a directory.
 struct Storage {

@@ -3,6 +3,7 @@
 // writes the cluster ID to the log directories, and for a dynamic quorum also the initial voters.
 // Both cairnd and Kafka can read the result.
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -109,11 +110,25 @@ std::string check_storage(const Given& given) {
   return rules.complaint();
 }
 
-int print_storage(const std::vector<Storage>& all) {
+std::vector<std::string> storage_problems(const std::vector<Storage>& all) {
   std::vector<std::string> problems;
+  const storage::MetaProperties* first = nullptr;
   for (const Storage& found : all) {
-    if (!found.problem.empty()) problems.push_back("  " + found.problem);
+    if (!found.meta) {
+      problems.push_back(found.problem);
+    } else if (first == nullptr) {
+      first = &*found.meta;
+    } else if (!is_same_cluster_id(found.meta->cluster_id, first->cluster_id)) {
+      problems.emplace_back("Mismatched cluster IDs between storage directories.");
+    } else if (found.meta->node_id != first->node_id) {
+      problems.emplace_back("Mismatched node IDs between storage directories.");
+    }
   }
+  return problems;
+}
+
+int print_storage(const std::vector<Storage>& all) {
+  const std::vector<std::string> problems = storage_problems(all);
   Printer out;
   out.line(all.size() == 1 ? "Found log directory:" : "Found log directories:");
   for (const Storage& found : all) out.line("  " + found.path);
@@ -130,32 +145,41 @@ int print_storage(const std::vector<Storage>& all) {
   }
   if (problems.empty()) return 0;
   out.line(problems.size() == 1 ? "Found problem:" : "Found problems:");
-  for (const auto& problem : problems) out.line(problem);
+  for (const auto& problem : problems) out.line("  " + problem);
   out.line("");
   return 1;
 }
 
-/// "1@host:9093:DIRECTORY,..."
+/// "1@host:9093:DIRECTORY", where an IPv6 address is in brackets.
+std::optional<raft::Voter> read_voter(std::string_view one, const std::string& listener) {
+  const auto at = one.find('@');
+  const auto directory = one.rfind(':');
+  const auto port = directory == 0 ? one.npos : one.rfind(':', directory - 1);
+  if (at == one.npos || directory == one.npos || port == one.npos || port < at) return std::nullopt;
+  const auto id = text::number<std::int32_t>(one.substr(0, at));
+  const auto number = text::number<std::uint16_t>(one.substr(port + 1, directory - port - 1));
+  const auto uuid = Uuid::parse(one.substr(directory + 1));
+  std::string_view host = one.substr(at + 1, port - at - 1);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  if (!id || *id < 0 || host.empty() || !number || !uuid) return std::nullopt;
+  raft::Voter voter;
+  voter.key = {BrokerId(*id), *uuid};
+  voter.endpoints.push_back({listener, std::string(host), *number});
+  return voter;
+}
+
 Result<raft::VoterSet> read_voters(const std::string& text, const std::string& listener) {
   std::vector<raft::Voter> voters;
+  std::set<BrokerId> ids;
   for (const auto& one : split(text, ',')) {
-    const auto at = one.find('@');
-    const auto directory = one.rfind(':');
-    const auto port = directory == 0 ? one.npos : one.rfind(':', directory - 1);
-    if (at == one.npos || directory == one.npos || port == one.npos || port < at) {
-      return invalid(fmt::format("{}: expected id@host:port:directory", one));
+    auto voter = read_voter(one, listener);
+    if (!voter) return invalid(fmt::format("{}: expected id@host:port:directory", one));
+    if (!ids.insert(voter->key.id).second) {
+      return invalid(fmt::format("Node id {} was specified more than once.", voter->key.id));
     }
-    const auto id = text::parse_integer(one.substr(0, at));
-    const auto number = text::parse_integer(one.substr(port + 1, directory - port - 1));
-    const auto uuid = Uuid::parse(one.substr(directory + 1));
-    if (!id || !number || !uuid) {
-      return invalid(fmt::format("{}: expected id@host:port:directory", one));
-    }
-    raft::Voter& voter = voters.emplace_back();
-    voter.key = {BrokerId(static_cast<std::int32_t>(*id)), *uuid};
-    voter.endpoints.push_back(
-        {listener, one.substr(at + 1, port - at - 1), static_cast<std::uint16_t>(*number)});
+    voters.push_back(*std::move(voter));
   }
+  if (voters.empty()) return invalid("No voters given in --initial-controllers.");
   return raft::VoterSet(std::move(voters));
 }
 
@@ -178,13 +202,14 @@ Result<raft::VoterSet> first_voters(const Given& given, const config::ServerConf
   if (!named || server.controller_listener_names.empty()) return raft::VoterSet();
   const std::string& name = server.controller_listener_names.front();
   if (given.has("initial-controllers")) return read_voters(given.text("initial-controllers"), name);
-  const auto own = std::ranges::find(server.listeners, name, &config::ListenerConfig::name);
-  if (!server.controller_role || own == server.listeners.end()) {
+  const auto listeners = controller_listeners(server);
+  const auto own = std::ranges::find(listeners, name, &client::ControllerListener::name);
+  if (!server.controller_role || own == listeners.end()) {
     return invalid("You can only use --standalone on a controller.");
   }
   raft::Voter self;
   self.key = {server.node_id, directory};
-  self.endpoints.push_back({name, own->host.empty() ? "localhost" : own->host, own->port});
+  self.endpoints.push_back({name, own->endpoint.host, own->endpoint.port});
   return raft::VoterSet({std::move(self)});
 }
 
