@@ -13,6 +13,7 @@
 #include "config_changes.hpp"
 #include "core/output.hpp"
 #include "exceptions.hpp"
+#include "java_number.hpp"
 
 namespace cairn::cli::kafka {
 
@@ -81,20 +82,6 @@ bool fits(const ClientQuota& quota, const std::vector<Part>& parts) {
            const auto found = quota.entity.find(part.kind->type);
            return found != quota.entity.end() && (!part.is_one() || found->second == part.name);
          });
-}
-
-/// Formats a double as Java does: 1024.0, 1.048576E7.
-std::string java_number(double number) {
-  constexpr double least_scientific = 1e7;
-  const std::string text = fmt::format("{}", number);
-  if (number < least_scientific) return text.contains('.') ? text : text + ".0";
-  const std::string digits = fmt::format("{:.17e}", number);
-  const int exponent = std::stoi(digits.substr(digits.find('e') + 1));
-  std::string mantissa = text.substr(0, text.find('e'));
-  std::erase(mantissa, '.');
-  mantissa.erase(std::max<std::size_t>(mantissa.find_last_not_of('0') + 1, 1));
-  if (mantissa.size() == 1) mantissa += '0';
-  return fmt::format("{}.{}E{}", mantissa.substr(0, 1), mantissa.substr(1), exponent);
 }
 
 std::string quota_line(const ClientQuota& quota) {
@@ -193,7 +180,8 @@ Task<Result<>> alter_quota(AccessAdmin& admin, client::Configs changes, std::vec
   co_return Result<>{};
 }
 
-/// "[iterations=8192,]password=...", where the password may have commas.
+/// "[iterations=8192,]password=...", where the password may have commas. -1 selects the default
+/// count.
 Result<std::string> read_login(std::string_view text, client::ScramUser& user) {
   constexpr std::int32_t usual = 4096;
   user.iterations = usual;
@@ -201,9 +189,9 @@ Result<std::string> read_login(std::string_view text, client::ScramUser& user) {
   if (text.starts_with(iterations)) {
     const auto comma = text.find(',');
     const auto count =
-        text::parse_integer(text.substr(iterations.size(), comma - iterations.size()));
+        text::number<std::int32_t>(text.substr(iterations.size(), comma - iterations.size()));
     if (!count || comma == std::string_view::npos) return invalid("Invalid credential property");
-    user.iterations = static_cast<std::int32_t>(*count);
+    if (*count != -1) user.iterations = *count;
     text.remove_prefix(comma + 1);
   }
   if (!text.starts_with(password)) return invalid("A SCRAM credential needs password=...");

@@ -73,46 +73,6 @@ std::string check_reset(const Given& given) {
   return rules.complaint();
 }
 
-std::string check_consumer_groups(const Given& given) {
-  const auto actions = {"list", "describe", "delete", "reset-offsets", "delete-offsets"};
-  Rules rules(given);
-  rules.needs("bootstrap-server");
-  rules.demand(
-      std::ranges::count_if(actions, [&](const char* action) { return given.has(action); }) == 1,
-      "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, "
-      "--delete-offsets");
-  for (const char* action : {"describe", "delete", "reset-offsets"}) {
-    rules.demand(
-        !given.has(action) || given.has("group") || given.has("all-groups"),
-        fmt::format("Option [{}] takes one of these options: [group], [all-groups]", action));
-  }
-  rules.demand(
-      !given.has("describe") ||
-          given.has("members") + given.has("offsets") + given.has("state") < 2,
-      "Option [describe] takes at most one of these options: [members], [offsets], [state]");
-  rules.demand(!given.has("describe") || given.text("state").empty(),
-               "Option [describe] does not take a value for [state]");
-  rules.demand(!given.has("delete-offsets") || (given.has("group") && given.has("topic")),
-               "Option [delete-offsets] takes the following options: [group], [topic]");
-  rules.excludes("group", {"all-groups", "list"}).excludes("topic", {"list", "describe", "delete"});
-  if (given.has("reset-offsets")) {
-    const std::string complaint = check_reset(given);
-    rules.demand(complaint.empty(), complaint);
-  }
-  return rules.complaint();
-}
-
-/// True for consumer groups; false for other groups, such as those of Connect workers.
-bool is_of_consumers(const client::GroupListing& group) {
-  const bool has_type = group.type.empty() || group.type == "classic" || group.type == "consumer";
-  return has_type && (group.protocol_type.empty() || group.protocol_type == "consumer");
-}
-
-std::string capitalised(std::string word) {
-  if (!word.empty() && word.front() >= 'a') word.front() = static_cast<char>(word.front() - 32);
-  return word.empty() ? "Unknown" : word;
-}
-
 /// Whether a list such as "Stable,Empty" contains the word, ignoring case. An empty list matches
 /// all.
 bool is_among(const std::string& word, const std::string& list) {
@@ -137,15 +97,58 @@ std::string check_names(const std::string& list, std::initializer_list<const cha
   return "";
 }
 
+std::string check_filters(const Given& given) {
+  const std::string complaint = check_names(given.text("state"),
+                                            {"PreparingRebalance", "CompletingRebalance", "Stable",
+                                             "Dead", "Empty", "Assigning", "Reconciling"},
+                                            "state");
+  return complaint.empty() ? check_names(given.text("type"), {"Classic", "Consumer"}, "type")
+                           : complaint;
+}
+
+std::string check_consumer_groups(const Given& given) {
+  const auto actions = {"list", "describe", "delete", "reset-offsets", "delete-offsets"};
+  Rules rules(given);
+  rules.needs("bootstrap-server");
+  rules.demand(
+      std::ranges::count_if(actions, [&](const char* action) { return given.has(action); }) == 1,
+      "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, "
+      "--delete-offsets");
+  for (const char* action : {"describe", "delete", "reset-offsets"}) {
+    rules.demand(
+        !given.has(action) || given.has("group") || given.has("all-groups"),
+        fmt::format("Option [{}] takes one of these options: [group], [all-groups]", action));
+  }
+  rules.demand(
+      !given.has("describe") ||
+          given.has("members") + given.has("offsets") + given.has("state") < 2,
+      "Option [describe] takes at most one of these options: [members], [offsets], [state]");
+  rules.demand(!given.has("describe") || given.text("state").empty(),
+               "Option [describe] does not take a value for [state]");
+  rules.demand(!given.has("delete-offsets") || (given.has("group") && given.has("topic")),
+               "Option [delete-offsets] takes the following options: [group], [topic]");
+  rules.excludes("group", {"all-groups", "list"}).excludes("topic", {"list", "describe", "delete"});
+  if (given.has("reset-offsets") || given.has("list")) {
+    const std::string complaint = given.has("list") ? check_filters(given) : check_reset(given);
+    rules.demand(complaint.empty(), complaint);
+  }
+  return rules.complaint();
+}
+
+/// True for consumer groups; false for other groups, such as those of Connect workers.
+bool is_of_consumers(const client::GroupListing& group) {
+  const bool has_type = group.type.empty() || group.type == "classic" || group.type == "consumer";
+  return has_type && (group.protocol_type.empty() || group.protocol_type == "consumer");
+}
+
+std::string capitalised(std::string word) {
+  if (!word.empty() && word.front() >= 'a') word.front() = static_cast<char>(word.front() - 32);
+  return word.empty() ? "Unknown" : word;
+}
+
 Task<Result<>> list_groups(Admin& admin, Given given) {
   const std::string states = given.text("state");
   const std::string types = given.text("type");
-  const std::string complaint = check_names(states,
-                                            {"PreparingRebalance", "CompletingRebalance", "Stable",
-                                             "Dead", "Empty", "Assigning", "Reconciling"},
-                                            "state") +
-                                check_names(types, {"Classic", "Consumer"}, "type");
-  if (!complaint.empty()) co_return invalid(complaint);
   const auto groups = co_await admin.list_groups();
   if (!groups) co_return invalid(exception_text(groups.error().code));
   std::vector<Column> columns = {{"GROUP", 25, false}};
@@ -200,24 +203,20 @@ Task<Result<>> delete_groups(Admin& admin, std::vector<std::string> groups) {
   co_return Result<>{};
 }
 
-std::string offset_deletion_error(ErrorCode code, const std::string& group) {
+std::string offset_deletion_error(ErrorCode code) {
   using enum ErrorCode;
   switch (code) {
-    case none:
-      return "";
     case invalid_group_id:
-      return fmt::format("'{}' is not valid.", group);
     case group_id_not_found:
-      return fmt::format("'{}' does not exist.", group);
+    case group_authorization_failed:
     case non_empty_group:
-      return fmt::format(
-          "Deleting offsets of a consumer group '{}' is forbidden if the group is not empty.",
-          group);
+      return message_of(code);
     case group_subscribed_to_topic:
+    case topic_authorization_failed:
     case unknown_topic_or_partition:
-      return "Encounter some partition level error, see the follow-up details:";
+      return "Encountered some partition-level error, see the follow-up details.";
     default:
-      return fmt::format("Encounter some unknown error: {}", to_string(code));
+      return fmt::format("Encountered some unknown error: {}", to_string(code));
   }
 }
 
@@ -250,7 +249,7 @@ Task<Result<>> delete_committed_offsets(Admin& admin, std::string group,
   if (worst == ErrorCode::none) {
     say("Request succeeded for deleting offsets from group {}.\n", group);
   } else {
-    print_group_error(offset_deletion_error(worst, group));
+    print_group_error(offset_deletion_error(worst));
   }
   Columns table({{"TOPIC", 15, true}, {"PARTITION", 10}, {"STATUS", 15}});
   for (const auto& [partition, outcome] : outcomes) {

@@ -7,6 +7,7 @@
 #include "core/output.hpp"
 #include "core/text_file.hpp"
 #include "exceptions.hpp"
+#include "json_integer.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {
@@ -27,13 +28,6 @@ constexpr Option delete_records_options[] = {
 
 std::string check_delete_records(const Given& given) {
   return Rules(given).needs("bootstrap-server").needs("offset-json-file").complaint();
-}
-
-/// A larger number would wrap, and -1 deletes all records.
-template <class Integer>
-bool fits_in(const nlohmann::json& value) {
-  if (value.is_number_unsigned()) return std::in_range<Integer>(value.get<std::uint64_t>());
-  return value.is_number_integer() && std::in_range<Integer>(value.get<std::int64_t>());
 }
 
 Result<Marks> read_marks(std::string_view text) {

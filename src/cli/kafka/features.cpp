@@ -121,7 +121,7 @@ Task<Result<Levels>> requested_levels(Admin& admin, Given given) {
         co_return invalid(
             fmt::format("Can't parse feature=level string {}: equals sign not found.", text));
       }
-      level = text::parse_integer(text::trim(text).substr(equals + 1));
+      level = text::parse_integer(text::trim(std::string_view(text).substr(equals + 1)));
     }
     if (!level || *level < 0 || *level > std::numeric_limits<std::int16_t>::max()) {
       co_return invalid(

@@ -13,6 +13,7 @@
 #include "core/output.hpp"
 #include "core/text_file.hpp"
 #include "exceptions.hpp"
+#include "json_integer.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {
@@ -60,7 +61,7 @@ Result<client::Partitions> read_partitions(std::string_view text) {
   client::Partitions partitions;
   for (const auto& entry : *list) {
     const bool whole = entry.is_object() && entry.contains("topic") && entry["topic"].is_string() &&
-                       entry.contains("partition") && entry["partition"].is_number_integer();
+                       entry.contains("partition") && fits_in<std::int32_t>(entry["partition"]);
     if (!whole) return invalid(fmt::format("expected a topic and a partition: {}", entry.dump()));
     partitions.push_back({entry["topic"].get<std::string>(),
                           PartitionIndex(entry["partition"].get<std::int32_t>())});

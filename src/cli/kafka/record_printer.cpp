@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "java_number.hpp"
+
 namespace cairn::cli::kafka {
 
 Result<RecordPrinter::Form> RecordPrinter::form_named(const std::string& deserializer) {
@@ -66,15 +68,6 @@ Result<RecordPrinter> RecordPrinter::make(std::string_view formatter,
   return printer;
 }
 
-namespace {
-
-/// Appends ".0" to a whole number, as Java does.
-std::string decimal(std::string text) {
-  return text.find_first_of(".en") == std::string::npos ? text + ".0" : text;
-}
-
-}  // namespace
-
 void RecordPrinter::add(std::string& to, const record::OptionalBytes& bytes, Form form) const {
   if (!bytes) {
     to += null_literal_;
@@ -91,9 +84,9 @@ void RecordPrinter::add(std::string& to, const record::OptionalBytes& bytes, For
   } else if (const auto widest = whole(std::int64_t{}); form == Form::int64 && widest) {
     to += fmt::to_string(*widest);
   } else if (form == Form::float32 && wider) {
-    to += decimal(fmt::to_string(std::bit_cast<float>(*wider)));
+    to += java_number(std::bit_cast<float>(*wider));
   } else if (form == Form::float64 && widest) {
-    to += decimal(fmt::to_string(std::bit_cast<double>(*widest)));
+    to += java_number(std::bit_cast<double>(*widest));
   } else {
     to += as_text(*bytes);
   }

@@ -126,7 +126,9 @@ runtime::Task<Result<Answered>> AccessAdmin::set_password(ScramUser user,
   upsertion.mechanism = user.mechanism;
   upsertion.iterations = user.iterations;
   upsertion.salt = salt;
-  upsertion.salted_password = security::salted_password(digest, password, salt, user.iterations);
+  // The controller rejects a count that is too low, but the hash function asserts a positive one.
+  upsertion.salted_password =
+      security::salted_password(digest, password, salt, std::max(user.iterations, 1));
   return alter_users(std::move(request));
 }
 

@@ -2,6 +2,7 @@
 """`cairn`, called by the name of one of Kafka's tools. Its exit status and standard output must be those of that tool
 against Kafka. A part first runs those before it, whose state it needs."""
 import contextlib
+import json
 import re
 import subprocess
 
@@ -82,8 +83,67 @@ def the_rest(c):
     c.step("reassign-partitions", "--verify", "--reassignment-json-file", plan)
 
 
+def features(c):
+    epoch = [(re.compile(r"Epoch: \d+"), "Epoch: N")]
+    c.step("features", "describe", extra=epoch)
+    c.step("features", "describe", "--node-id", 1, extra=epoch)
+    c.step("features", "upgrade", "--release-version", "4.4", "--dry-run")
+    c.step("features", "upgrade", "--release-version", "9.9")
+    c.step("features", "downgrade", "--release-version", "4.4-IV2", "--dry-run")
+    c.step("features", "downgrade", "--feature", "   share.version = 1 ", "--dry-run")
+    c.step("features", "disable", "--feature", "streams.version")
+    c.step("features", "describe", extra=epoch)
+    c.step("features", "upgrade", "--release-version", "4.4")
+    c.step("features", "describe", extra=epoch)
+
+
+def credentials(c):
+    user = ("--entity-type", "users", "--entity-name", "alice")
+    for credential in ("SCRAM-SHA-256=[iterations=8192,password=one]", "SCRAM-SHA-512=[password=two]"):
+        c.step("configs", "--alter", *user, "--add-config", credential)
+    for wrong in (*(f"iterations={count},password=x" for count in (0, 100, 20000, 2**32 + 4096, "many")), "secret=x"):
+        c.step("configs", "--alter", *user, "--add-config", f"SCRAM-SHA-256=[{wrong}]")
+    c.step("configs", "--describe", *user, extra=[(re.compile(r"SCRAM-SHA.*"), in_order(", "))])
+    c.step("configs", "--alter", *user, "--add-config", "SCRAM-SHA-256=[iterations=-1,password=one]")
+    for _ in range(2):
+        c.step("configs", "--alter", *user, "--delete-config", "SCRAM-SHA-512")
+    c.step("configs", "--describe", *user)
+
+
+def selections(c):
+    c.step("consumer-groups", "--reset-offsets", "--group", "g3", "--topic", "t1", "--to-earliest", "--execute")
+    c.step("configs", "--alter", "--entity-type", "groups", "--entity-name", "configured",
+           "--add-config", "consumer.session.timeout.ms=50000")
+    others = [(re.compile(r"(?m)^.* (CLIENT-N|__consumer_offsets) .*$\n?(^ .*$\n?)*"), "")]
+    for kind in ("topics", "groups", "brokers"):
+        c.step("configs", "--describe", "--entity-type", kind, extra=others)
+    for wanted in (("--state", "stable,EMPTY"), ("--state", "Stable"), ("--state", "asleep"), ("--type", "Classic"), ("--type", "consumer"),
+                   ("--type", "modern")):
+        c.step("consumer-groups", "--list", *wanted)
+    for group, topic in (("nobody", "t1"), ("g3", "t1:7"), ("g3", "missing")):
+        c.step("consumer-groups", "--delete-offsets", "--group", group, "--topic", topic)
+    for wanted in (("--at-min-isr-partitions",), ("--under-min-isr-partitions",), ("--partition-size-limit-per-response", 2)):
+        c.step("topics", "--describe", "--topic", "t.*", *wanted)
+    for name, indexes in (("two", (0, 1)), ("twice", (0, 0)), ("absent", (7,)), ("huge", (2**32,)), ("none", ())):
+        listed = json.dumps({"partitions": [{"topic": "t1", "partition": index} for index in indexes]})
+        c.step("leader-election", "--election-type", "preferred", "--path-to-json-file", c.file(f"{name}.json", listed),
+               extra=[(re.compile(r"t1-\d(, t1-\d)+"), in_order(", "))])
+    c.step("reassign-partitions", "--cancel", "--reassignment-json-file", c.broker.directory / "plan.json",
+           extra=[(re.compile(r"None of the specified partition moves are active\."), "")])  # Kafka ends no line after this
+    c.step("cluster", "unregister", "--bootstrap-server", "{bootstrap}", "--id", 9, flag=None)
+
+
+def numbers(c):
+    """The bytes of each text are a small, a middling or a large number."""
+    for kind, values in (("Float", "1234 >>>> @@@@ LLLL"), ("Double", "12345678 ?@@@@@@@ ABCDEFGH BBBBBBBB zzzzzzzz")):
+        c.step("topics", "--create", "--topic", f"of.{kind}", "--partitions", 1)
+        c.step("console-producer", "--topic", f"of.{kind}", stdin=values.replace(" ", "\n") + "\n")
+        c.step("console-consumer", "--include", f"of.{kind[0]}.*", "--from-beginning", "--max-messages", len(values.split()),
+               "--value-deserializer", f"org.apache.kafka.common.serialization.{kind}Deserializer")
+
+
 PARTS = (steps.topics, more_topics, steps.configs, steps.quotas, steps.produce_and_consume, steps.groups, more_groups,
-         steps.records_and_directories, the_rest, steps.quorum)
+         steps.records_and_directories, the_rest, steps.quorum, features, credentials, selections, numbers)
 
 
 def run_cairn_as(name, *arguments, stdin=None):

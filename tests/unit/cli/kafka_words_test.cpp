@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tests the parsing and formatting of the Kafka tools that need no cluster.
 #include <algorithm>
+#include <limits>
 #include <set>
 
 #include <gtest/gtest.h>
@@ -8,6 +9,7 @@
 #include "src/cli/kafka/columns.hpp"
 #include "src/cli/kafka/csv.hpp"
 #include "src/cli/kafka/exceptions.hpp"
+#include "src/cli/kafka/java_number.hpp"
 #include "src/cli/kafka/line_reader.hpp"
 #include "src/cli/kafka/options.hpp"
 #include "src/cli/kafka/record_printer.hpp"
@@ -194,6 +196,17 @@ TEST(KafkaRecordPrinter, reads_numbers_as_their_deserializer_does) {
   const std::string serialization = "org.apache.kafka.common.serialization.";
   EXPECT_EQ(printed({{"value.deserializer", serialization + "LongDeserializer"}}, record), "1\n");
   EXPECT_TRUE(printed({{"value.deserializer", "com.example.Avro"}}, record).starts_with("refused"));
+}
+
+TEST(JavaNumber, is_scientific_outside_a_thousandth_to_ten_million) {
+  EXPECT_EQ(java_number(0.0), "0.0");
+  EXPECT_EQ(java_number(0.001), "0.001");
+  EXPECT_EQ(java_number(0.00001), "1.0E-5");
+  EXPECT_EQ(java_number(9'999'999.0), "9999999.0");
+  EXPECT_EQ(java_number(-1e7), "-1.0E7");
+  EXPECT_EQ(java_number(0.1F), "0.1");
+  EXPECT_EQ(java_number(std::numeric_limits<double>::quiet_NaN()), "NaN");
+  EXPECT_EQ(java_number(-std::numeric_limits<float>::infinity()), "-Infinity");
 }
 
 TEST(KafkaColumns, are_as_wide_as_scripts_know_them) {
