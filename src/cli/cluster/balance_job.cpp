@@ -53,7 +53,6 @@ class BalanceProgress {
     next_line_ = now + line_interval;
     fmt::print(stderr, "{}\n", printable(text));
   }
-  void end() { progress_.clear(); }
   bool is_stalled(Instant now) const { return now - changed_ >= longest_stall; }
 
  private:

@@ -35,14 +35,10 @@ class Positions {
  public:
   using Map = std::map<TopicPartition, Progress>;
 
-  const Map& all() const { return partitions_; }
   Map& all() { return partitions_; }
   Progress* find(const TopicPartition& partition) {
     const auto found = partitions_.find(partition);
     return found == partitions_.end() ? nullptr : &found->second;
-  }
-  const Progress* find(const TopicPartition& partition) const {
-    return const_cast<Positions*>(this)->find(partition);
   }
   bool empty() const { return partitions_.empty(); }
 
