@@ -557,6 +557,7 @@ def test_progress_is_shown_on_a_terminal_only(cairn):
     assert run(CAIRN, "-b", cairn.node.bootstrap, "produce", "progress", stdin="x\n") is not None
     (cairn.folder / "many").write_text("line of some length\n" * 300_000)
     main, side = pty.openpty()
+    termios.tcsetwinsize(side, (24, 20))
     process = subprocess.Popen([CAIRN, "-b", cairn.node.bootstrap, "produce", "progress", cairn.folder / "many"],
                                stderr=side, stdout=subprocess.PIPE, stdin=subprocess.DEVNULL)
     os.close(side)
@@ -567,6 +568,15 @@ def test_progress_is_shown_on_a_terminal_only(cairn):
     except OSError:
         pass
     assert process.wait(WAIT_SECONDS) == 0 and b"record" in seen, seen
+    assert all(len(shown) < 20 for shown in seen.split(b"\r\x1b[K") if b"\n" not in shown), seen  # a line that wraps cannot be erased
+
+
+def test_produce_reports_the_longest_waits(cairn):
+    cairn("topic", "create", "timed")
+    began = time.monotonic()
+    done = Cli(cairn.node.bootstrap).attempt("produce", "timed", "--report", stdin="x\n")
+    gap, latency = map(int, re.search(r"between acknowledgements: (\d+) ms; highest latency of a record: (\d+) ms", done.stderr).groups())
+    assert gap == 0 and latency <= (time.monotonic() - began) * 1000 + 1, done
 
 
 def test_the_quickest_way_in_works(cairn):

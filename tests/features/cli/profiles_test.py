@@ -122,6 +122,15 @@ def test_a_profile_is_checked_before_it_replaces_the_old_one(user):
     assert described == {"bootstrap.servers": "host:1", "client.id": odd.replace("\n", r"\x0a")}
 
 
+def test_a_missing_profile_is_an_error_and_the_current_one_stays(user):
+    user("profile", "set", "kept", "-b", "127.0.0.1:1")
+    user("profile", "use", "kept")
+    before = user("profile", "list")
+    for command in ("describe", "use", "delete"):
+        assert "absent" in user("profile", command, "absent", code=1)
+    assert user("profile", "list") == before
+
+
 def test_a_profile_keeps_credentials_private(user, secure_local):
     properties = pathlib.Path(secure_local["directory"], "client.properties")
     relative = properties.with_name("relative.properties")

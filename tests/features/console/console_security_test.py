@@ -186,6 +186,20 @@ def test_sessions_are_random_and_end_on_the_server(node):
     assert first.rejection("GET", "/topics").status == 401 and second.get("/topics")
 
 
+@pytest.mark.staged
+def test_the_idlest_of_a_thousand_sessions_ends_first():
+    with temporary_node(start=False, **SMALL) as node:
+        add_authorizer(prepare(node), **USERS)
+        node.start()
+        active, idle = browser_of(node, "alice"), browser_of(node, "alice")
+        for _ in range(998):
+            browser_of(node, "bob")
+        active.get("/topics")
+        browser_of(node, "bob").get("/topics")
+        assert idle.rejection("GET", "/topics").status == 401
+        active.get("/topics")
+
+
 def test_a_session_ends_when_its_user_is_removed(node):
     eve = browser_of(node, "eve")
     eve.get("/topics")

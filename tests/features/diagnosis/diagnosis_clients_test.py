@@ -13,6 +13,7 @@ import wire
 from cairn_process import free_port
 from clusters import temporary_node
 from findings import ALONE, LONG_TIMEOUT, SOON, USAGE_ERROR, Member, NamedClient, Operator
+from left_open import Producer
 from module_cluster import module_cluster
 from protection import add_authorizer, client_settings, write_properties
 from transaction_wire import Owner
@@ -150,7 +151,7 @@ def secured(request):
     """The operator of the node, with the addresses `sasl` and `tls`, and the node's `folder`."""
     with module_cluster(request, 1, **ALONE) as cluster:
         node, folder, operator = cluster.nodes[0], cluster.directory, Operator(cluster.bootstrap, *LONG_TIMEOUT)
-        operator.sasl = add_authorizer(node, alice="wonder", bob="builder")
+        operator.sasl = add_authorizer(node, alice="wonder", bob="builder", carol="singer")
         operator.tls, operator.folder = f"127.0.0.1:{free_port()}", folder
         printed = operator("certificate", "broker", "--directory", folder / "certificates", "--host", "127.0.0.1", "--days", 5)
         sign_again(folder / "certificates", began_days_ago=85, days_left=5)
@@ -187,6 +188,17 @@ def test_a_user_without_cluster_permissions_gets_unknown(secured):
     assert secured.diagnose("client bob")["findings"] == []
     denials = [line for line in (secured.folder / "audit.log").read_text().splitlines() if "User:bob" in line and "denied" in line.lower()]
     assert not denials, denials
+
+
+def test_what_a_user_may_not_read_is_named(secured):
+    secured.fill("undecided")
+    Producer(secured.bootstrap).leave_open("undecided-writer", "undecided")
+    for resource in (("--topic", "undecided"), ("--cluster",)):
+        secured("acl", "allow", "--principal", "carol", "--operation", "Describe", *resource)
+    carol = as_user(secured, "carol", "singer")
+    wait_until(lambda: "the open transactions: they need the Read" in str(carol.diagnose("topic undecided")), "the missing permission")
+    done = wait_until(lambda: (listed := carol.attempt("user", "list")).returncode == 0 and listed, "the list of users")
+    assert "cannot list the users in the configuration of broker 1" in done.stderr
 
 
 def test_a_login_fails(secured):

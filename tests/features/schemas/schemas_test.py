@@ -71,6 +71,16 @@ def test_a_record_that_cannot_be_decoded_is_shown_as_bytes_with_the_reason(site)
     assert cases[0][1] in first["value_error"] and "value_schema_id" not in first
 
 
+def test_unknown_ids_do_not_displace_a_cached_schema(site):
+    known = site.registry.register("displaced-value", '"int"')
+    site.write("displaced", framed(known, b"\x02"), *(framed(100_000 + id_, b"x") for id_ in range(1001)), framed(known, b"\x04"))
+    before = len(site.registry.requests)
+    lines = site.consume("displaced").stdout.splitlines()
+    assert (lines[0], lines[-1]) == ("1", "2")
+    requests = site.registry.requests[before:]
+    assert requests.count(f"/schemas/ids/{known}") == 1 and "/schemas/ids/101000" in requests
+
+
 def test_keys_with_a_schema_are_filtered_as_text_and_not_written_plain_silently(site):
     site.registry.register("keyed-value", ORDER)
     site.registry.register("keyed-key", '"string"')

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """A private key and a certificate in separate files, as in a Kubernetes Secret, are loaded again when they are renewed."""
+import os
+import subprocess
+
 import pytest
 
-from cairn_process import free_port, run
+from cairn_process import CAIRN, free_port, run
 from command_line import Cli
 from protection import PEM_FROM_DIRECTORY, client_settings, tls_secret, write_properties
-from waiting import wait_until
+from waiting import WAIT_SECONDS, wait_until
 
 BY_LOCATION = {"ssl.keystore.location": "{}/tls.crt", "cairn.ssl.keystore.key.location": "{}/tls.key"}
 
@@ -52,3 +55,22 @@ def test_a_key_with_an_old_cipher_is_loaded(node, folder, cipher):
     node.start()
     trust = client_settings("SSL", ssl={"ssl.truststore.location": folder / "ca.crt"})
     assert Cli(address, "--command-config", write_properties(folder / "client.properties", trust)).json("topic", "list") == []
+
+
+def test_a_ca_without_its_key_is_reported_and_not_replaced(folder):
+    def issue(name):
+        return subprocess.run([CAIRN, "certificate", name, "--directory", folder], capture_output=True, text=True, timeout=WAIT_SECONDS)
+    assert issue("first").returncode == 0
+    (folder / "authority-key.pem").unlink()
+    before = {path: path.read_bytes() for path in folder.iterdir()}
+    done = issue("second")
+    assert done.returncode > 0 and f"cannot read {folder}/authority-key.pem" in done.stderr and not done.stdout, done
+    assert {path: path.read_bytes() for path in folder.iterdir()} == before
+
+
+@pytest.mark.cluster(start=False)
+def test_a_mounted_certificate_that_cannot_be_read_stops_an_images_node(node, folder):
+    (folder / "tls.crt").mkdir()  # what Docker creates for a mount whose source is missing
+    done = subprocess.run([*node.command(), "--image-variables"], env=os.environ | {"CAIRN_CERTIFICATES": str(folder)},
+                          capture_output=True, text=True, timeout=WAIT_SECONDS)
+    assert done.returncode > 0 and f"{folder}/tls.crt: the file cannot be read" in done.stderr, done

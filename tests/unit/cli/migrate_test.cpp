@@ -114,6 +114,22 @@ TEST_F(Migration, accepts_tiered_storage_only_with_aivens_plugin) {
   EXPECT_THAT(report(), HasSubstr("com.example.Storage"));
 }
 
+TEST_F(Migration, back_to_kafka_needs_the_plugin_for_tiered_topics_in_the_file) {
+  for (SurveyedNode& each : survey.nodes) each.implementation = Implementation::cairn;
+  survey.topic_settings["orders"]["remote.storage.enable"] = "true";
+  const auto blockers_with_file = [this] {
+    survey.file = {"server.properties", read_settings(node(2)).config, {}, {}};
+    return blockers({Implementation::kafka});
+  };
+  EXPECT_THAT(blockers_with_file(), ::testing::Contains("tiered-storage"));
+  const std::string plugin = "io.aiven.kafka.tieredstorage.";
+  set(2, "remote.log.storage.system.enable", "true");
+  set(2, "remote.log.storage.manager.class.name", plugin + "RemoteStorageManager");
+  set(2, "rsm.config.storage.backend.class", plugin + "storage.s3.S3Storage");
+  set(2, "rsm.config.storage.s3.bucket.name", "bucket");
+  EXPECT_THAT(blockers_with_file(), Not(::testing::Contains("tiered-storage")));
+}
+
 TEST_F(Migration, says_that_the_role_of_an_ec2_instance_must_be_enabled) {
   const std::string plugin = "io.aiven.kafka.tieredstorage.";
   set(2, "remote.log.storage.system.enable", "true");

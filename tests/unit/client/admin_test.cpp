@@ -6,6 +6,7 @@
 #include <cairn/protocol/messages/alter_partition_reassignments.hpp>
 #include <cairn/protocol/messages/consumer_group_describe.hpp>
 #include <cairn/protocol/messages/create_topics.hpp>
+#include <cairn/protocol/messages/delete_topics.hpp>
 #include <cairn/protocol/messages/describe_groups.hpp>
 #include <cairn/protocol/messages/describe_quorum.hpp>
 #include <cairn/protocol/messages/elect_leaders.hpp>
@@ -103,6 +104,34 @@ TEST(Admin, asks_again_while_the_controller_moves) {
     EXPECT_THAT(moves->at(first).removing, ::testing::ElementsAre(BrokerId(1)));
   });
   EXPECT_EQ(asked_times, 3);
+}
+
+Task<> delete_two_topics(Admin& admin) {
+  std::vector<std::string> topics = {"a", "b"};
+  const auto answers = co_await admin.delete_topics(std::move(topics));
+  EXPECT_TRUE(answers) << answers.error().message();
+  if (!answers) co_return;
+  EXPECT_EQ(answers->size(), 2U);
+  for (const Answered& answer : *answers) EXPECT_EQ(answer.error, ErrorCode::none) << answer.name;
+}
+
+TEST(Admin, repeats_only_the_deletions_that_a_quota_has_rejected) {
+  std::vector<std::vector<std::string>> seen;
+  const auto script = [&](const Asked& asked) -> std::optional<Reply> {
+    if (asked.key != ApiKey::delete_topics) return std::nullopt;
+    const auto request = protocol::decode<protocol::DeleteTopicsRequest>(asked.body, asked.version);
+    protocol::DeleteTopicsResponse response;
+    seen.push_back(request->topic_names);
+    for (const std::string& name : request->topic_names) {
+      auto& answer = response.responses.emplace_back();
+      answer.name = name;
+      if (seen.size() == 1 && name == "b") answer.error_code = ErrorCode::throttling_quota_exceeded;
+    }
+    return testing::answer(response, asked.version);
+  };
+  with_admin(script, delete_two_topics);
+  EXPECT_THAT(
+      seen, ::testing::ElementsAre(::testing::ElementsAre("a", "b"), ::testing::ElementsAre("b")));
 }
 
 TEST(Admin, makes_the_topics_that_a_quota_held_back_once_it_has_recovered) {

@@ -28,6 +28,8 @@ Task<> reads_from_beginning(Stage& stage) {
   EXPECT_TRUE(co_await stage.eventually([&] { return member.values.size() >= 705; }));
   EXPECT_EQ(member.values, numbered(0, 0, 705));
   EXPECT_EQ(member.consumer.position(part(0)), Offset(705));
+  EXPECT_EQ(member.consumer.end_of(part(0)), Offset(705));
+  EXPECT_EQ(member.consumer.end_of(part(1)), no_offset);
   EXPECT_TRUE(co_await member.close());
   EXPECT_EQ(stage.cluster.count(protocol::ApiKey::find_coordinator), 0);
 }

@@ -100,6 +100,26 @@ TEST_F(GroupCauses, consumer_crashes_on_one_record) {
   EXPECT_THAT(finding.later, IsEmpty());
 }
 
+TEST_F(GroupCauses, a_crash_loop_is_located_on_the_partition_that_is_read_again) {
+  stall();
+  log(0).end = Offset(2'000);
+  billing().offsets[0] = {orders(0), Offset(1'000), 1'000, ago(6min)};
+  report(1).progress.push_back({"billing", orders(0), ago(6min)});
+  rebalance(event_code::member_left, 25);
+  reread(1'000);
+  const Finding finding = expect(Code::consumer_crash_loop, "restarted 25 times");
+  EXPECT_THAT(finding.next_command, HasSubstr("--partition 2 --offset 1000"));
+  EXPECT_THAT(finding.evidence, Contains("it has not passed offset 1000 of orders-0 either"));
+}
+
+TEST_F(GroupCauses, consumer_crashes_on_the_one_partition_without_a_commit) {
+  billing().offsets.pop_back();
+  rebalance(event_code::member_left, 25);
+  reread(0);
+  EXPECT_THAT(expect(Code::consumer_crash_loop, "restarted 25 times").next_command,
+              HasSubstr("--partition 2 --offset 0"));
+}
+
 TEST_F(GroupCauses, owner_rereads_a_record) {
   stall();
   fetch(1s, 40'000);

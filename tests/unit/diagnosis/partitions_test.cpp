@@ -196,6 +196,29 @@ TEST_F(PartitionCauses, produce_waits_for_the_leaders_flush) {
   EXPECT_THAT(findings("partition", "orders-1"), IsEmpty());
 }
 
+TEST_F(PartitionCauses, a_pause_explains_a_few_slow_samples_but_not_all) {
+  traffic(1, {.produce_p99_ms = 800, .produce_wait_p99_ms = 790, .flush_p99_ms = 700});
+  report(1).directories = {{.broker = BrokerId(1), .id = "own", .path = "/data"}};
+  happen(1, {.code = event_code::stalled, .detail = "800 ms", .count = 1});
+  expect(Code::produce_slow_pause, "broker 1 paused for 800 ms");
+  const status::Traffic slow = report(1).traffic.front();
+  report(1).traffic.assign(6, slow);
+  expect(Code::produce_slow_flush, "700 ms");
+}
+
+TEST_F(PartitionCauses, compaction_is_described_by_its_last_run_and_the_dirtiest_log) {
+  for (const int index : {0, 1, 2}) {
+    report(index + 1).cleanups = {
+        {.partition = orders(index), .compacts = true, .min_dirty_ratio = 0.5, .clean_bytes = 600}};
+  }
+  report(1).cleanups[0].last.compacted_at = ago(2h);
+  report(2).cleanups[0].last = {.compacted_at = ago(1h), .records_before = 90, .records_after = 9};
+  report(3).cleanups[0].dirty_bytes = 400;
+  const auto notes = notes_on(facts, {{Subject::Kind::topic, "orders"}});
+  EXPECT_THAT(notes, Contains(::testing::ContainsRegex("last ran on orders-1 .* kept 9 of 90")));
+  EXPECT_THAT(notes, Contains(HasSubstr("40 % of the closed segments of orders-2")));
+}
+
 TEST_F(PartitionCauses, produce_waits_for_a_follower) {
   traffic(1, {.produce_p99_ms = 800, .produce_wait_p99_ms = 790, .flush_p99_ms = 2});
   EXPECT_THAT(expect(Code::produce_slow, "").cause, StartsWith("unknown"));

@@ -57,6 +57,16 @@ TEST(Avro, defaults_fill_missing_fields_and_errors_name_the_field) {
   EXPECT_THAT(through(order_schema, R"({"id":1,"tgas":[]})"), HasSubstr("tgas"));
 }
 
+TEST(Avro, a_value_that_fits_no_branch_is_explained_by_the_closest_one) {
+  const char* const text = R"(["int","string",{"type":"array","items":"int"}])";
+  EXPECT_THAT(through(text, "true"), HasSubstr("one of the union's types (int, string, array)"));
+  EXPECT_THAT(through(text, R"([1,"a"])"), HasSubstr("[1]"));
+}
+
+TEST(JsonSchema, encodes_nothing_because_it_cannot_validate) {
+  EXPECT_THAT(through("{}", "1", Format::json), StartsWith("encode: it is a JSON Schema"));
+}
+
 TEST(Avro, every_prefix_of_a_payload_is_an_error) {
   const auto schema = *parsed(order_schema);
   const Bytes bytes = *schema->encode(R"({"id":300,"next":{"id":2}})", "");
