@@ -47,18 +47,11 @@ std::string_view content_of(const ASN1_STRING* value) {
 
 /// "#" and the value's DER in hexadecimal digits.
 std::string in_hex(const ASN1_STRING* value) {
-  const std::string_view content = content_of(value);
-  std::string der(1, static_cast<char>(ASN1_STRING_type(value)));
-  if (content.size() < 0x80) {
-    der += static_cast<char>(content.size());
-  } else {
-    der += '\x82';
-    der += static_cast<char>(content.size() >> 8);
-    der += static_cast<char>(content.size());
-  }
-  der += content;
+  unsigned char* der = nullptr;
+  const int size = i2d_ASN1_PRINTABLE(value, &der);
   std::string text = "#";
-  for (const char c : der) text += fmt::format("{:02x}", static_cast<unsigned char>(c));
+  for (int i = 0; i < size; ++i) text += fmt::format("{:02x}", der[i]);
+  OPENSSL_free(der);
   return text;
 }
 
