@@ -253,7 +253,8 @@ Task<http::Readiness> readiness_of(Exposed exposed) {
   // One partition's groups are no reason to take a whole broker out of service.
   http::Readiness readiness{.ready = true, .why = ""};
   auto ask = [](const DataSide& side) {
-    const std::string why = side.groups.load_failure();
+    std::string why = side.groups.load_failure();
+    if (why.empty()) why = side.transactions.load_failure();
     return why.empty() && side.shares ? side.shares->coordinator().load_failure() : why;
   };
   const auto failures = co_await runtime::call_on_each(exposed.data, exposed.shards, ask);
@@ -374,9 +375,12 @@ Task<http::Response> Exposure::in_sync(http::Request request) {
   co_return http::Response{.status = 503, .body = "not in sync: " + why + "\n"};
 }
 
+/// A shard can also block while no directory counts as stalled. It may then just be busy, so it
+/// gets half of Prometheus's default scrape timeout.
 Task<http::Response> Exposure::metrics() {
-  if (disks_ != nullptr && !disk_readiness(disks_->statuses()).ready) {
-    const auto responded = co_await data_shards_.check(std::chrono::seconds(1));
+  if (disks_ != nullptr) {
+    const std::chrono::seconds timeout(disk_readiness(disks_->statuses()).ready ? 5 : 1);
+    const auto responded = co_await data_shards_.check(timeout);
     if (!responded) {
       http::MetricsSource source{.gather = [this] { return control_samples(); },
                                  .write_partitions = {}};

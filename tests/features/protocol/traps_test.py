@@ -10,14 +10,14 @@ import urllib.request
 import pytest
 
 from waiting import WAIT_SECONDS, wait_until
-from wire import (API_VERSIONS, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE, Client, Cursor, batches, compact, in_time,
-                  record_batch, string, uvarint)
+from wire import (API_VERSIONS, DESCRIBE_CONFIGS, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE, Client, Cursor, batches,
+                  compact, in_time, record_batch, string, uvarint)
 
 UNSUPPORTED_VERSION, INVALID_REQUEST = 35, 42
 CORRUPT_MESSAGE, UNKNOWN_TOPIC, MESSAGE_TOO_LARGE = 2, 3, 10
 INVALID_TIMESTAMP, INVALID_REQUIRED_ACKS, OFFSET_OUT_OF_RANGE = 32, 21, 1
 COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, OUT_OF_ORDER_SEQUENCE = 14, 15, 45
-TOPIC_ALREADY_EXISTS = 36
+ILLEGAL_SASL_STATE, TOPIC_ALREADY_EXISTS = 34, 36
 TCP_ESTABLISHED = b"\1"
 
 pytestmark = [pytest.mark.cluster(shared=True, num_partitions=3, auto_create_topics_enable="false", offsets_topic_num_partitions=1)]
@@ -285,3 +285,36 @@ def test_a_coordinator_that_cannot_load_says_so(node):
     assert find("poisoned") == COORDINATOR_NOT_AVAILABLE
     assert 'kafka_server_group_coordinator_metrics_num_partitions{state="failed"} 1' in get("/metrics")
     assert "coordinator failed to load, will retry" in node.log.read_text()
+
+
+@pytest.mark.staged
+@pytest.mark.cluster(shared=False, transaction_state_log_num_partitions=1)
+def test_a_transaction_coordinator_that_cannot_load_says_so(node):
+    def readiness():
+        return urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/health/ready", timeout=WAIT_SECONDS).read().decode()
+
+    client = Client(node.bootstrap)
+    wait_until(lambda: client.call(FIND_COORDINATOR, 1, string("a") + b"\1").take(6)[4:] == b"\0\0", "a coordinator")
+    batch = record_batch([b"\0\0 malformed"], keys=[struct.pack(">h", 0) + string("a")])
+    response = client.call(PRODUCE, 3, client.produce_body("__transaction_state", 0, batch), "__admin_client")
+    assert client.produce_answer(response)[0] == 0
+    node.stop()
+    node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
+    node.start()
+    wait_until(lambda: "coordinator failed to load" in node.log.read_text(), "the failure")
+    assert "__transaction_state-0 cannot be loaded" in readiness()
+
+
+def test_sasl_authenticate_at_a_plaintext_listener_names_the_cause(node):
+    code, message, _, _ = Client(node.bootstrap).authenticate(b"\0alice\0wonder")
+    assert (code, message) == (ILLEGAL_SASL_STATE, "this listener does not use SASL authentication")
+
+
+def test_an_unknown_resource_type_fails_each_resource_of_describe_configs(node):
+    resources = [(2, "traps"), (64, "other")]
+    body = struct.pack(">i", 2) + b"".join(bytes([kind]) + string(name) + struct.pack(">i", -1) for kind, name in resources)
+    response = Client(node.bootstrap).call(DESCRIBE_CONFIGS, 1, body + b"\0")
+    response.take(4)
+    results = [(response.number("h"), response.string(), response.number("b"), response.string(), response.number("i"))
+               for _ in range(response.number("i"))]
+    assert results == [(INVALID_REQUEST, "Unsupported resource type in the request.", *resource, 0) for resource in resources]
