@@ -13,14 +13,12 @@ Node::~Node() = default;
 runtime::Task<std::expected<void, std::string>> Node::start() { return parts_->start(); }
 void Node::interrupt() { parts_->interrupt(); }
 runtime::Task<> Node::stop(Duration patience) { return parts_->stop(patience); }
-const std::vector<BoundListener>& Node::listeners() const { return parts_->listeners; }
 runtime::Latch& Node::failed() { return parts_->failed; }
 controller::Controller* Node::controller() const { return parts_->controller.get(); }
 partition::PartitionTable* Node::partitions(std::size_t shard) const {
   DataSide& side = *parts_->shards[shard];
   return side.loaded ? &side.partitions : nullptr;
 }
-const config::ServerConfig& Node::config() const { return parts_->config; }
 
 std::string Node::ready_line() const {
   std::string line = fmt::format("ready node.id={} listeners=", parts_->config.node_id);

@@ -78,12 +78,10 @@ class Node {
   /// Hands its leaderships over, answers what has begun (for at most `patience`), closes its logs.
   runtime::Task<> stop(Duration patience);
 
-  const std::vector<BoundListener>& listeners() const;
   /// "ready node.id=1 listeners=PLAINTEXT://127.0.0.1:9092"
   std::string ready_line() const;
   /// Set when the node can no longer serve (its last log directory failed); then stop() it.
   runtime::Latch& failed();
-  const config::ServerConfig& config() const;
   /// For who watches a node from outside (a simulation); used on its shard. Null before start().
   controller::Controller* controller() const;
   /// The same, of its replicas on a data shard; null before they are loaded.

@@ -54,7 +54,6 @@ class Access {
   const metadata::Image& image() const { return *image_; }
   const config::ServerConfig& config() const { return config_; }
   const Caller& caller() const { return context_.caller; }
-  const RequestContext& context() const { return context_; }
   /// The identity of the current ACLs, for detecting a change.
   const auto& rules() const { return image_->acl_rules.identity(); }
   DecidedBy decided_by() const { return by_; }
