@@ -126,6 +126,22 @@ def test_a_directory_is_drained_and_stays_cordoned(node, cli, enable):
         await_report(cli, lambda report: not report["drains"], "the end of the drain")
 
 
+@pytest.mark.staged
+@pytest.mark.cluster(size=1, start=False, **CONTROLLED)
+def test_a_cancelled_drain_of_a_directory_ends_its_moves(node, cli):
+    node.settings |= {"log.dirs": f"{node.directory}/a,{node.directory}/b", "metadata.log.dir": node.directory / "metadata"}
+    node.start()
+    cli("config", "set", "broker", 1, "replica.alter.log.dirs.io.max.bytes.per.second=20000")
+    fill(cli, "t", 1, 16)
+    log, = node.directory.glob("[ab]/t-0")
+    with cli.in_background(*DECOMMISSION, 1, "--directory", log.parent):
+        wait_until(lambda: list(node.directory.glob("[ab]/t-0.*-future")), "a move")
+    cli(*DECOMMISSION, 1, "--directory", log.parent, "--cancel")
+    wait_until(lambda: not list(node.directory.glob("[ab]/t-0.*-future")), "the end of the move")
+    assert list(node.directory.glob("[ab]/t-0")) == [log]
+    assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) == 16_000
+
+
 def test_the_command_moves_the_replicas_itself_while_the_balancer_is_paused(cli, fourth):
     fill(cli, "t", 12, 3)
     assert "cairn.balancer.max.bytes.per.second" in refusal(cli, 4, "--throttle", "10MB")

@@ -341,6 +341,15 @@ def test_a_console_on_its_own_port_is_not_on_the_metrics_port():
         assert Console(port).rejection("GET", "/acls")[:2] == (409, "SECURITY_DISABLED")
 
 
+@pytest.mark.staged
+def test_a_console_on_its_own_port_uses_the_certificate_of_its_listener():
+    port = free_port()
+    with new_node(cairn_console_http_listener=f"127.0.0.1:{port}", cairn_console_tls_enable="true") as node:
+        trust = add_tls(node)
+        node.start()
+        assert_requires_tls(port, trust)
+
+
 def test_metrics_can_require_a_token():
     with new_node(cairn_http_metrics_token="s3cret") as node:
         node.start()

@@ -114,6 +114,30 @@ def test_the_audit_file_is_rotated_by_renaming(node, cli, folder):
     assert "after" not in rotated.read_text() and audit.stat().st_mode & 0o007 == 0
 
 
+@pytest.mark.staged
+def test_an_audit_file_that_was_deleted_with_its_folder_is_reported_and_created_again(node, cli, folder):
+    (folder / "audit").mkdir()
+    node.settings["cairn.audit.log"] = audit = folder / "audit/audit.jsonl"
+    node.start()
+    audit.unlink()
+    audit.parent.rmdir()
+    cli("topic", "create", "lost")
+    wait_until(lambda: "cannot write an audit log entry: the file was deleted" in node.log.read_text(), "the error")
+    audit.parent.mkdir()
+    cli("topic", "create", "kept")
+    wait_until(lambda: audit.exists() and '"kept"' in audit.read_text(), "an entry in a new file")
+    wait_until(lambda: '"event":"dropped","count":1' in audit.read_text(), "the count of lost entries")
+
+
+@pytest.mark.staged
+def test_the_audit_log_can_follow_the_ready_line_on_standard_output(node, cli):
+    node.settings["cairn.audit.log"] = "-"
+    node.start()
+    cli("topic", "create", "t")
+    node.stop()
+    assert [json.loads(line)["acts"] for line in node.process.stdout] == [["t"]]
+
+
 def test_a_metric_names_the_release(node):
     node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
     node.start()

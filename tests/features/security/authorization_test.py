@@ -7,11 +7,12 @@ import pytest
 
 from background_consumer import consuming
 from plain_users import Users
-from protection import ADMIN, PASSWORD, add_authorizer, secure_cluster
+from protection import ADMIN, PASSWORD, add_authorizer, issue, secure_cluster
 from waiting import wait_for_records, wait_until
-from wire import METADATA, Client, array, string
+from wire import DESCRIBE_ACLS, METADATA, Client, array, string
 
 pytestmark = pytest.mark.cluster(start=False)
+CLUSTER_DENIED = 31
 
 
 @pytest.mark.promise
@@ -104,3 +105,21 @@ def test_each_broker_creates_topics_as_its_own_principal(folder):
             client.log_in(ADMIN, PASSWORD)
             client.call(METADATA, 4, array([string(f"requested-at-{number}")]) + b"\1")
             wait_until(lambda: partitions_if_known(client, f"requested-at-{number}"), "the topic")
+
+
+@pytest.mark.staged
+def test_a_controller_listener_authorizes_the_principal_of_a_certificate(node, folder):
+    node.settings |= issue(folder, "node", "127.0.0.1") | {
+        "listener.security.protocol.map": "CONTROLLER:SSL,PLAINTEXT:PLAINTEXT", "ssl.client.auth": "required",
+        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:CN=node;User:CN=admin"}
+    node.start()
+    for name, code in (("admin", 0), ("alice", CLUSTER_DENIED)):
+        stores = issue(folder, name)
+        tls = ssl.create_default_context(cafile=stores["ssl.truststore.location"])
+        tls.load_cert_chain(stores["ssl.keystore.location"])
+        client = Client(f"127.0.0.1:{node.controller_port}")
+        client.socket = tls.wrap_socket(client.socket, server_hostname="127.0.0.1")
+        any_acl = b"\1" + string(None) + b"\1" + string(None) + string(None) + b"\1\1"
+        response = client.call(DESCRIBE_ACLS, 1, any_acl)
+        assert (response.number("i"), response.number("h")) == (0, code), name
+    wait_until(lambda: "User:CN=alice may not Describe" in node.log.read_text(), "the denial")

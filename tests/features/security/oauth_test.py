@@ -157,6 +157,19 @@ def test_keys_and_tokens_may_be_files(provider, node, folder):
         wait_until(lambda: "rejected the token" in cairn_as(properties, node.address, "topic", "list")[2], "the revocation")
 
 
+def test_a_revoked_key_is_noticed_after_a_dynamic_change_of_the_sasl_settings(provider, node, cli, folder):
+    keys, token = folder / "keys.json", provider.mint()
+    keys.write_text(json.dumps(provider.get("/keys")))
+    add_listener(node, f"file:{keys}").start()
+    cli("config", "set", "broker", 1, f'listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config={MODULE} changed="yes";')
+    wait_until(lambda: "the dynamic SASL settings now apply" in node.log.read_text(), "the change")
+    assert authenticate_with(node, token)
+    keys.write_text('{"keys": []}')
+    wait_until(lambda: not authenticate_with(node, token), "the revocation")
+    node.stop()
+    assert node.log.read_text().count("loaded 0 token signing keys") == 1, "the replaced keys are still refreshed"
+
+
 def expired_sessions(node):
     return node.log.read_text().count("SASL session expired") if isinstance(node, Cairn) else 0
 

@@ -12,6 +12,7 @@ from command_line import Cli
 from findings import Operator
 from protection import PASSWORD, add_authorizer, client_settings, write_properties
 from resizing import QUICK, await_report, new_node
+from share_streams_wire import NewerGroup
 from waiting import eventually, wait_until
 from wire import DELETE_RECORDS, DELETE_TOPICS, METADATA, Client, array, compact, compact_array, string
 
@@ -32,6 +33,16 @@ def expect_refusal_by(node, text):
         response = client.call(DELETE_TOPICS, 5, compact_array([compact(META)]) + struct.pack(">ib", 5000, 0))
     response.take(4), response.uvarint(), response.compact()
     assert response.number("h") == POLICY_VIOLATION and text.encode() in response.compact()
+
+
+def expect_refusal_of_version_6(node, text):
+    """That version names a topic by its name or by its ID."""
+    with contextlib.closing(Client(node.bootstrap)) as client:
+        wire = NewerGroup(client, None, META)
+        wire.learn_topic_id()
+        for name, id_ in ((META, bytes(16)), (None, wire.topic_id)):
+            (result,), = wire.call(DELETE_TOPICS, 6, ([("s", "u")], "i"), ([(name, id_)], 5000), ([("s", "u", "h", "s")],))
+            assert result[:3] == (META, id_, POLICY_VIOLATION) and text in result[3], result
 
 
 def described(cli):
@@ -72,6 +83,7 @@ def test_the_metadata_outlasts_the_objects_of_a_deleted_topic(s3, cluster, cli):
         cli("topic", "delete", "t")
         for node in cluster.nodes:
             eventually(lambda node=node: expect_refusal_by(node, "It still lists remote segments of the topic t."))
+        expect_refusal_of_version_6(cluster.nodes[0], "It still lists remote segments")
         for change in ("--partitions 3", "-c retention.ms=1"):
             assert "segments of deleted topics" in refusal(cli, "topic", "alter", META, *change.split())
         assert s3.keys()

@@ -35,6 +35,24 @@ def test_a_transaction_that_no_coordinator_knows_is_aborted(node, cli, shards):
     wait_for_records(lambda: committed(cli) == ["later"], "only the record behind the transactions")
 
 
+@pytest.mark.staged
+@pytest.mark.cluster(transaction_partition_verification_enable="false")
+def test_a_late_transaction_is_aborted_only_in_partitions_that_its_coordinator_does_not_list(node, cli):
+    cli("topic", "create", "t", "--partitions", 2)
+    cli("topic", "create", "other")
+    producer = Producer(node.bootstrap)
+    owner = producer.own("a")
+    producer.add("a", owner, "t", 0)
+    for topic, partition, value in (("t", 0, b"listed"), ("t", 1, b"unlisted"), ("other", 0, b"unlisted")):
+        producer.write("a", owner, topic, partition, [value])
+    node.stop()
+    node.settings |= {"transaction.max.timeout.ms": SHORT_TIMEOUT_MS, "cairn.http.listener": f"127.0.0.1:{node.http_port}"}
+    node.start()
+    wait_until(lambda: (metric(node, ENDED), metric(node, LATE)) == (2, 1), "the end in the unlisted partitions")
+    end_with_version_1(Producer(node.bootstrap), owner, commits=True)
+    wait_for_records(lambda: committed(cli) == ["listed"], "only the record of the listed partition")
+
+
 def end_with_version_1(producer, owner, commits):
     def end():
         response = producer.client.call(END_TXN, 1, string("a") + struct.pack(">qh?", *owner, commits))

@@ -257,3 +257,16 @@ def test_init_producer_id_is_retriable_without_a_controller_P1(cluster):
     for node in cluster.nodes[1:]:
         node.spawn()
     assert repeat(lambda: new_producer_id(client))[0] == 0
+
+
+@pytest.mark.staged
+@pytest.mark.cluster(transaction_state_log_num_partitions=1)
+def test_a_loaded_coordinator_writes_the_format_of_a_changed_transaction_version(node, cli):
+    def next_record_version():
+        Owner(node.bootstrap, "a")
+        return int.from_bytes(Client(node.bootstrap).read_all("__transaction_state")[-1][1][:2])
+    assert next_record_version() == 1
+    cli("feature", "downgrade", "transaction.version=0")
+    wait_until(lambda: next_record_version() == 0, "a record of version 0")
+    cli("feature", "upgrade", "transaction.version=2")
+    wait_until(lambda: next_record_version() == 1, "a record of version 1")

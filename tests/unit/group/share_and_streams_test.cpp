@@ -54,10 +54,13 @@ class NewerGroups : public ::testing::Test {
     }
     return request;
   }
-  void streams(const std::string& member, Thread& thread) {
+  void streams(const std::string& member, Thread& thread, const std::string& zone = {}) {
+    StreamsProtocol::Request request = streams_request(member, thread);
+    if (!zone.empty()) {
+      request.client_tags = {{{.key = "host", .value = member}, {.key = "zone", .value = zone}}};
+    }
     const RequestId id = world.next_id();
-    world.execute(
-        world.machine.streams_heartbeat(id, {}, streams_request(member, thread), world.now));
+    world.execute(world.machine.streams_heartbeat(id, {}, request, world.now));
     const auto reply = world.answer<StreamsHeartbeat>(id);
     ASSERT_TRUE(reply);
     for (const auto& topic : reply->missing_topics) topics->set(topic.name, topic.num_partitions);
@@ -285,6 +288,18 @@ TEST_F(NewerGroups, streams_member_learns_of_missing_tags_only_in_version_1_T2) 
     EXPECT_EQ(std::ranges::count_if(status, [](auto& one) { return one.status_code == 6; }),
               version);
   }
+}
+
+TEST_F(NewerGroups, streams_task_has_a_copy_in_each_zone_that_the_members_name) {
+  topics->streams.rack_aware_tags = {"zone"};
+  topics->streams.standby_replicas = 1;
+  const std::map<std::string, std::string> zones{{"a", "east"}, {"b", "east"}, {"c", "west"}};
+  std::map<std::string, Thread> threads;
+  for (int round = 0; round < 10; ++round, world.advance(1s)) {
+    for (const auto& [member, zone] : zones) streams(member, threads[member], zone);
+  }
+  EXPECT_EQ(threads["a"].tasks.size() + threads["b"].tasks.size(), 4u);
+  EXPECT_EQ(threads["c"].tasks.size(), 4u);
 }
 
 TEST_F(NewerGroups, streams_member_with_another_topology_gets_the_remedy_T4) {

@@ -43,6 +43,18 @@ struct Configs : ::testing::Test {
   }
 };
 
+TEST_F(Configs, only_a_kafka_broker_accepts_the_keys_of_plugins) {
+  protocol::RegisterBrokerRecord kafka;  // it has none of Cairn's features
+  kafka.broker_id = 2;
+  cluster.apply_all({{std::move(kafka), 4}});
+  const Entry of_plugin{"reporter.interval.ms", Op::set, "5"};
+  EXPECT_TRUE(alter(ResourceType::broker, "2", {of_plugin}).ok());
+  EXPECT_TRUE(cluster.image.overrides(ResourceType::broker, "2")->contains(of_plugin.key));
+  EXPECT_FALSE(alter(ResourceType::broker, "1", {of_plugin}).ok());
+  const Entry invalid{"log.retention.ms", Op::set, "soon"};
+  EXPECT_FALSE(alter(ResourceType::broker, "2", {of_plugin, invalid}).ok());
+}
+
 TEST_F(Configs, sets_deletes_appends_and_subtracts) {
   EXPECT_TRUE(alter(ResourceType::topic, "t", {{"retention.ms", Op::set, "5"}}).ok());
   EXPECT_EQ(value("retention.ms"), "5");

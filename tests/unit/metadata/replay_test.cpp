@@ -54,6 +54,19 @@ TEST(Replay, refuses_records_that_cannot_follow_what_is_there) {
   EXPECT_EQ(code_of(apply(cluster.image, {stale, 0})), ErrorCode::corrupt_message);
 }
 
+// Logs of Kafka before metadata.version 3.3 have these records.
+TEST(Replay, the_old_fencing_records_apply_only_in_the_brokers_epoch) {
+  Cluster cluster;
+  const auto is_fenced = [&cluster] { return cluster.image.broker(BrokerId(1))->fenced; };
+  cluster.apply_all({{protocol::FenceBrokerRecord{.id = 1, .epoch = 101}, 0}});
+  EXPECT_TRUE(is_fenced());
+  const Record stale{protocol::UnfenceBrokerRecord{.id = 1, .epoch = 100}, 0};
+  EXPECT_EQ(code_of(apply(cluster.image, stale)), ErrorCode::corrupt_message);
+  EXPECT_TRUE(is_fenced());
+  cluster.apply_all({{protocol::UnfenceBrokerRecord{.id = 1, .epoch = 101}, 0}});
+  EXPECT_FALSE(is_fenced());
+}
+
 TEST(Replay, removing_a_topic_removes_its_configuration) {
   Cluster cluster;
   auto topic = Cluster::wanted("t", 1, 1);

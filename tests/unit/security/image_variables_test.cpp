@@ -114,6 +114,39 @@ TEST_F(ImageVariables, stop_the_start_if_one_about_security_is_unknown) {
   EXPECT_THAT(problems, IsEmpty());
 }
 
+TEST_F(ImageVariables, are_not_unknown_if_they_fill_a_placeholder) {
+  container.environment = {{"KAFKA_SSL_SECRET_WORD", "secret"},
+                           {"KAFKA_SSL_KEY_PASSWORD", "${env:KAFKA_SSL_SECRET_WORD}"}};
+  settings.add(config::parse_environment(container.environment), problems);
+  settings.fill_in("ssl.key.password", "secret");
+  apply_image_variables(container, settings, problems);
+  EXPECT_THAT(problems, IsEmpty());
+  translate({});
+  EXPECT_THAT(problems, ElementsAre(HasSubstr("remove KAFKA_SSL_SECRET_WORD")));
+}
+
+TEST_F(ImageVariables, cause_a_warning_if_no_listener_uses_their_passwords) {
+  with_listeners("PLAINTEXT");
+  translate({{"KAFKA_CLIENT_USERS", "a"}, {"KAFKA_CLIENT_PASSWORDS", "b"}});
+  EXPECT_THAT(problems, IsEmpty());
+  EXPECT_THAT(settings.passed_over(),
+              ElementsAre(::testing::Pair(::testing::_, HasSubstr("no client authenticates"))));
+}
+
+TEST_F(ImageVariables, name_the_files_that_the_node_reads_first) {
+  const std::vector<std::string> files =
+      files_of_image({{"KAFKA_CLIENT_PASSWORDS_FILE", "/run/secrets/passwords"},
+                      {"KAFKA_SSL_KEY_CREDENTIALS", "word"},
+                      {"UNRELATED_FILE", "/unrelated"}});
+  EXPECT_THAT(files, ::testing::IsSupersetOf({"/run/secrets/passwords", "/etc/kafka/secrets/word",
+                                              "/bitnami/kafka/config/kafka_jaas.conf",
+                                              "/bitnami/kafka/config/certs/kafka.truststore.jks",
+                                              "/opt/bitnami/kafka/config/certs/kafka.keystore.key",
+                                              "/etc/cairn/certificates/tls.crt",
+                                              "/etc/cairn/certificates/node-password"}));
+  EXPECT_EQ(std::ranges::count(files, "/unrelated"), 0);
+}
+
 TEST_F(ImageVariables, give_nodes_a_login_apart_from_the_administrators) {
   with_listeners("PLAINTEXT");
   container.files["/etc/cairn/certificates/node-password"] = "of-nodes\n";

@@ -130,6 +130,18 @@ TEST(Tls, a_server_knows_a_client_by_its_certificate) {
   EXPECT_TRUE(shake_hands(strict, nameless).starts_with("server: "));
 }
 
+TEST(Tls, an_exported_key_store_identifies_the_same_client) {
+  const ExportedTls exported =
+      context_of(TlsSide::client, settings_with(&of_client, &authority))->exported();
+  const IssuedCertificate copy{exported.certificates, exported.key};
+  TlsSettings settings = settings_with(&of_server, &authority);
+  settings.client_certificate = ClientCertificate::required;
+  TlsEngine server(context_of(TlsSide::server, settings), "");
+  TlsEngine client(context_of(TlsSide::client, settings_with(&copy, &authority)), "127.0.0.1");
+  ASSERT_EQ(shake_hands(server, client), "");
+  EXPECT_EQ(server.peer_subject(), "CN=alice");
+}
+
 TEST(Tls, a_server_shows_what_its_key_store_holds_and_nothing_of_its_trust_store) {
   const auto first_response = [](const TlsSettings& settings) {
     TlsEngine server(context_of(TlsSide::server, settings), "");
