@@ -58,6 +58,14 @@ bool is_current(const SegmentList& recorded, const SegmentList& found) {
   return true;
 }
 
+bool lists_more(const SegmentList& recorded, const SegmentList& found, Offset base, Offset next) {
+  return std::any_of(recorded.sizes.lower_bound(base), recorded.sizes.lower_bound(next),
+                     [&](const auto& listed) {
+                       const auto now = found.sizes.find(listed.first);
+                       return listed.second != (now == found.sizes.end() ? 0 : now->second);
+                     });
+}
+
 std::optional<Offset> missing_start(const StartEvidence& found) {
   if (found.checkpointed >= found.first_base) return std::nullopt;
   const bool has_orphan = found.orphan && *found.orphan < found.first_base;

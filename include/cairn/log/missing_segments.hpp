@@ -30,6 +30,8 @@ std::optional<SegmentList> decode_segment_list(BytesView file);
 /// Whether no cleaner has run since `recorded` was written. Kafka and earlier releases compact a
 /// log without updating its list.
 bool is_current(const SegmentList& recorded, const SegmentList& found);
+/// Whether `recorded` has segments from `base` up to `next` that are now missing or have changed.
+bool lists_more(const SegmentList& recorded, const SegmentList& found, Offset base, Offset next);
 
 /// What a start finds below the first segment of a log.
 struct StartEvidence {

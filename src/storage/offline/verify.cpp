@@ -5,6 +5,7 @@
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/index.hpp>
 #include <cairn/log/journal_format.hpp>
+#include <cairn/log/missing_segments.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/log/producer_snapshot.hpp>
 #include <cairn/storage/meta_properties.hpp>
@@ -42,6 +43,7 @@ struct PartitionCheck {
   std::vector<Offset> bases, snapshots;
   std::set<Offset> orphans, let_go;  // bases of indexes without a .log, and of .deleted segments
   std::vector<Loss> gaps;            // between segments
+  log::SegmentList closed, listed;   // as found, and by the log's list if that is current
   VerifyState state;
 
   PartitionCheck(Environment& with, PartitionFindings& into, Checkpointed known)
@@ -67,6 +69,7 @@ struct PartitionCheck {
   runtime::Task<> check_segments();
   void check_orphans();
   void check_start();
+  runtime::Task<> read_segment_list();
   void judge_gaps();
   void check_end();
 };
@@ -174,8 +177,8 @@ runtime::Task<> PartitionCheck::check_producers() {
 }
 
 runtime::Task<> PartitionCheck::check_segments() {
-  state.compacted |= checkpointed.cleaned;
-  state.flushed = checkpointed.flushed;
+  state.compacted |= checkpointed.clean_point != no_offset;
+  state.flushed = checkpointed.stopped_clean ? Offset(INT64_MAX) : checkpointed.flushed;
   state.known_end = std::max(checkpointed.end, snapshots.empty() ? Offset(0) : snapshots.back());
   for (std::size_t i = 0; i < bases.size(); ++i) {
     const Offset base = bases[i];
@@ -200,6 +203,7 @@ runtime::Task<> PartitionCheck::check_segments() {
     SegmentCheck segment(environment, report, state, base, next_base);
     co_await segment.run(names);
     report.log_end = state.next_offset;
+    if (next_base != no_offset) closed.sizes[base] = state.size;
   }
 }
 
@@ -231,11 +235,18 @@ void PartitionCheck::check_start() {
   note_missing(bases.front());
 }
 
-/// Only a log that was never compacted has none. One that its segment could not have filled is
-/// compaction's, too.
+runtime::Task<> PartitionCheck::read_segment_list() {
+  const auto content = co_await runtime::read_file(environment.disk, path(log::segment_list_name));
+  const auto list = content ? log::decode_segment_list(*content) : std::nullopt;
+  closed.clean_point = checkpointed.clean_point;
+  if (list && log::is_current(*list, closed)) listed = *list;
+}
+
+/// A gap is compaction's, unless the log was never compacted or its list had records there. So is
+/// one that its segment could not have filled.
 void PartitionCheck::judge_gaps() {
-  if (state.compacted) return;
   for (const Loss& gap : gaps) {
+    if (state.compacted && !log::lists_more(listed, closed, gap.segment, gap.next)) continue;
     if (!log::reaches(gap.segment, gap.next - 1)) continue;
     report.findings.push_back(
         {.file = path(log::file_name(gap.segment, FileKind::segment)),
@@ -305,6 +316,7 @@ runtime::Task<Result<PartitionFindings>> check_partition(Environment& environmen
   check.check_orphans();
   check.check_start();
   co_await check.check_segments();
+  co_await check.read_segment_list();
   check.judge_gaps();
   check.check_end();
   co_return report;

@@ -19,7 +19,7 @@ namespace cairn::storage {
 /// What the checkpoints of its log directory say of a partition.
 struct Checkpointed {
   bool stopped_clean = false;
-  bool cleaned = false;             // by the cleaner, so that holes are no sign of a loss
+  Offset clean_point = no_offset;   // with one, holes alone are no sign of a loss
   Offset end{0};                    // what was flushed or committed once
   std::optional<Offset> log_start;  // below the first segment if the log is tiered
   Offset flushed{0};                // the recovery point
@@ -39,7 +39,7 @@ class Checkpoints {
       }
     }
     for (const auto& entry : co_await entries_of(disk, directory, log::Checkpoint::clean_point)) {
-      of_[log::directory_name(entry.partition)].cleaned = true;
+      of_[log::directory_name(entry.partition)].clean_point = entry.offset;
     }
     for (const auto& entry : co_await entries_of(disk, directory, log::Checkpoint::log_start)) {
       of_[log::directory_name(entry.partition)].log_start = entry.offset;

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include <cairn/base/crc32c.hpp>
+#include <cairn/log/missing_segments.hpp>
 #include <cairn/storage/verify.hpp>
 
 #include "corruption_stage.hpp"
@@ -64,6 +65,25 @@ TEST_F(VerifyFindings, an_index_of_an_interrupted_roll_is_only_noted) {
   damaged::overwrite(stage, file_of(12, FileKind::offset_index), {});
   EXPECT_THAT(found(Severity::damage), IsEmpty());
   EXPECT_THAT(found(Severity::note), ElementsAre(HasSubstr("its indexes remain")));
+}
+
+TEST_F(VerifyFindings, a_gap_of_a_compacted_log_is_a_loss_only_if_its_list_had_records_there) {
+  for (const FileKind kind : {FileKind::segment, FileKind::offset_index, FileKind::time_index}) {
+    stage.machine().damage(file_of(4, kind), std::nullopt);
+  }
+  damaged::overwrite(stage, "/data/cleaner-offset-checkpoint", to_bytes("0\n1\ntopic 0 16\n"));
+  const auto list = [this](std::int64_t clean_point, std::uint64_t lost_size) {
+    const log::SegmentList closed{Offset(clean_point),
+                                  {{Offset(0), 4 * batch_size()}, {Offset(8), lost_size}}};
+    damaged::overwrite(stage, damaged::folder + "/cairn-segments",
+                       log::encode_segment_list(closed));
+  };
+  list(16, 100);
+  EXPECT_THAT(found(Severity::damage), ElementsAre(HasSubstr("offsets 8 to 15 are missing")));
+  list(16, 0);
+  EXPECT_THAT(found(Severity::damage), IsEmpty());
+  list(8, 100);
+  EXPECT_THAT(found(Severity::damage), IsEmpty()) << "another cleaner has run since";
 }
 
 TEST_F(VerifyFindings, missing_leader_epochs_are_reported_as_no_loss_of_records) {
