@@ -42,6 +42,12 @@ bool is_added(const State& before, const State& now, const TopicPartition& parti
          partition.partition.value() >= earlier->second.partitions;
 }
 
+/// Whether only a loss explains a gap, as far as the copy shows.
+bool expects_no_gaps(const State& state, const TopicPartition& partition, const Copy& copy) {
+  const auto topic = state.topics.find(partition.topic);
+  return topic != state.topics.end() && is_compacted(topic->second) == false && !copy.was_compacted;
+}
+
 Settings retention_settings(const Topic& topic) {
   Settings values;
   for (const char* key : retention_keys) {
@@ -273,9 +279,7 @@ Result<CopyStep> Recorder::take(const TopicPartition& partition, const Fetched& 
     // Compaction has passed the copy. Between two points, delete.retention.ms may have had any
     // value. In a topic that is not compacted, the source has lost records instead.
     if (copy->has_caught_up && !first_copies_.contains(copy->id)) {
-      const auto topic = state_.topics.find(partition.topic);
-      const bool is_loss = topic != state_.topics.end() && is_compacted(topic->second) == false &&
-                           !copy->was_compacted;
+      const bool is_loss = expects_no_gaps(state_, partition, *copy);
       return is_loss && !MUTANT("CPY9") ? diverged() : outdated();
     }
     const std::int64_t needed = needed_retention(partition.topic, *copy, now);
@@ -319,7 +323,7 @@ Result<> Recorder::extend(const TopicPartition& partition, Copy& copy, const Tak
     copy.needed_retention = 0;
   }
   const std::int64_t offsets = taken.to.value() - copy.end.value();
-  TRY(absorb(partition, copy, taken.batches, taken.to));
+  TRY(absorb(partition, copy, taken.batches, taken.to, now));
   copy.end = taken.to;
   copy.epoch = taken.last ? taken.last->leader_epoch() : no_epoch;  // one may begin in a gap
   copy.last_checksum = taken.last && !taken.converted ? taken.last->crc() : 0;
@@ -329,12 +333,22 @@ Result<> Recorder::extend(const TopicPartition& partition, Copy& copy, const Tak
   return {};
 }
 
-Result<> Recorder::absorb(const TopicPartition& partition, Copy& copy, BytesView batches,
-                          Offset to) {
+Result<> Recorder::absorb(const TopicPartition& partition, Copy& copy, BytesView batches, Offset to,
+                          WallTime now) {
   Extent extent{.copy = copy.id, .from = copy.end, .to = to};
   const auto watch = watches_.find(partition);
   const bool has_offsets = partition.topic == offsets_topic;
+  Offset next = copy.end;
+  // The offsets that the source has lost may have had the marker of an open transaction. A renewal
+  // is exempt, because only compaction causes one.
+  const auto skip_to = [&](Offset offset) {
+    if (offset > next && !copy.open_transactions.empty() && &copy == find(partition) &&
+        expects_no_gaps(state_, partition, copy))
+      add_loss(copy.id, {partition, next, offset, to_timestamp(now)}, state_.losses);
+  };
   for (record::BatchIterator all(batches); const auto batch = all.next();) {
+    skip_to(batch->base_offset());
+    next = batch->next_offset();
     if (watch != watches_.end()) {
       watch->second.second.read(*batch);
     } else if (!has_offsets) {
@@ -344,6 +358,7 @@ Result<> Recorder::absorb(const TopicPartition& partition, Copy& copy, BytesView
       copy.end = batch->next_offset();  // a marker must not be replayed after later commits
     }
   }
+  skip_to(to);
   if (watch != watches_.end() || has_offsets) return {};
   if (copy.next_pack == 0) copy.first_pack = next_pack_;
   copy.next_pack = next_pack_ + 1;

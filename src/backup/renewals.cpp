@@ -41,12 +41,24 @@ bool is_of_compacted_topic(const State& state, const TopicPartition& partition) 
 
 std::vector<std::string> Recorder::doubtful_copies() const {
   NeededRetentions needed;
+  std::vector<std::string> gaps;
   for (const auto& [partition, copy] : state_.copies) {
     if (copy.may_lack_tombstones()) needed[partition] = copy.needed_retention;
+    // Any other loss ends its copy.
+    const auto loss = state_.losses.find(copy.id);
+    if (loss != state_.losses.end() && copy.start < loss->second.from)
+      gaps.push_back(fmt::format("{} below offset {}", partition, loss->second.to));
   }
-  return with_remedy(needed,
-                     "the copy took longer than tombstones are kept, so deleted keys may return "
-                     "until a second copy confirms it");
+  std::vector<std::string> flaws =
+      with_remedy(needed,
+                  "the copy took longer than tombstones are kept, so deleted keys may return "
+                  "until a second copy confirms it");
+  if (gaps.empty()) return flaws;
+  flaws.push_back(fmt::format(
+      "{}: the log has a gap within a transaction, so aborted records may be restored as "
+      "committed; run `cairn doctor`, and delete those records or exclude the topic",
+      some_of(gaps)));
+  return flaws;
 }
 
 std::vector<std::string> Recorder::abandoned_renewals() const {

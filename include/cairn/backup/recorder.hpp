@@ -75,7 +75,7 @@ class Recorder {
   /// The partitions in which compaction has removed records that the cut needs.
   std::vector<TopicPartition> compacted_past(const Offsets& cut) const;
 
-  /// A flaw for the copies that may lack tombstones, with the remedy.
+  /// Flaws for the copies that may lack tombstones or transaction markers, with the remedies.
   std::vector<std::string> doubtful_copies() const;
 
   /// The partitions whose sizes begin_renewals() uses.
@@ -120,7 +120,8 @@ class Recorder {
   std::int64_t needed_retention(const std::string& topic, const Copy& copy, WallTime now) const;
   Result<> extend(const TopicPartition& partition, Copy& copy, const TakenBatches& taken,
                   WallTime now);
-  Result<> absorb(const TopicPartition& partition, Copy& copy, BytesView batches, Offset to);
+  Result<> absorb(const TopicPartition& partition, Copy& copy, BytesView batches, Offset to,
+                  WallTime now);
   void begin_renewal(const TopicPartition& partition, WallTime now);
   CopyStep end_renewal(const TopicPartition& partition, WallTime now);
   void postpone_renewal(const TopicPartition& partition, WallTime now);

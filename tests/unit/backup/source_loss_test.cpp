@@ -51,6 +51,37 @@ TEST_F(SourceLoss, takes_a_gap_for_a_loss_unless_the_topic_is_compacted_CPY9) {
   EXPECT_THAT(losses_after({.high_watermark = Offset(10), .records = last}), testing::SizeIs(1));
 }
 
+/// The missing offsets may have had an ABORT marker, so that the COMMIT is another transaction's.
+TEST_F(Backup, is_in_doubt_while_it_has_a_transaction_that_was_open_at_a_gap) {
+  recorder.state().topics.at(orders.topic).effective["cleanup.policy"] = "delete";
+  const Bytes commit = marker_of(7, 9, record::ControlType::commit);
+  take(orders, {batch_of(0, "ab", 9), batch_of(6, "c", 9), commit}, 8);
+  const Point point = store_point();
+  ASSERT_EQ(point.state.losses.size(), 1U);
+  EXPECT_THAT(describe(point.state.losses.begin()->second), testing::HasSubstr("2 to 5 of orders"));
+  begin_session(2);
+  EXPECT_THAT(recorder.doubtful_copies(), testing::ElementsAre(testing::HasSubstr("orders-0")));
+  recorder.note_starts({{orders, Offset(2)}}, now);
+  EXPECT_THAT(recorder.doubtful_copies(), testing::IsEmpty());
+}
+
+TEST_F(Backup, is_in_doubt_if_the_cut_lies_in_a_gap_at_which_a_transaction_was_open) {
+  recorder.state().topics.at(orders.topic).effective["cleanup.policy"] = "delete";
+  take(orders, {batch_of(0, "ab", 9), batch_of(6, "c")}, 4);
+  EXPECT_THAT(recorder.doubtful_copies(), testing::SizeIs(1));
+}
+
+TEST_F(Backup, is_not_in_doubt_at_a_gap_between_transactions_or_in_a_compacted_topic) {
+  Settings& settings = recorder.state().topics.at(orders.topic).effective;
+  settings["cleanup.policy"] = "delete";
+  const Bytes commit = marker_of(2, 9, record::ControlType::commit);
+  take(orders, {batch_of(0, "ab", 9), commit, batch_of(6, "c", 9)}, 20);
+  settings["cleanup.policy"] = "compact";
+  take(orders, {batch_of(19, "d", 9)}, 20);
+  EXPECT_THAT(recorder.doubtful_copies(), testing::IsEmpty());
+  EXPECT_THAT(store_point().state.losses, testing::IsEmpty());
+}
+
 TEST_F(SourceLoss, probes_every_prefix_and_every_topic_of_an_acl) {
   constexpr std::int8_t topic = 2, literal = 3, prefixed = 4, read = 3, allow = 3;
   recorder.state().acls[{topic, literal, read, allow, "prod.secret"}] = true;
