@@ -33,7 +33,9 @@ Task<Result<PackRange>> packs_to_read(Repository& repository, KeptRuns runs, std
   for (const std::uint64_t number : doomed) {
     const Result<StoredPoint> point = co_await repository.read_point(number);
     if (point) co_return PackRange{point->header.next_pack, end};
+    if (runtime::is_not_found(point.error())) continue;  // another `prune` has read its packs
     if (!is_damage(point.error())) co_return std::unexpected(point.error());
+    co_return PackRange{0, end};  // a corrupt point does not tell where the last run has ended
   }
   co_return PackRange();
 }

@@ -61,7 +61,7 @@ Task<std::set<std::string>> SettingsReader::read_topics(const backup::ClusterVie
     if (in_turn > topics_per_request && next_topic_.empty()) next_topic_ = name;
     if ((is_new || has_turn) && view.topics.contains(name)) names.push_back(name);
   }
-  std::set<std::string> importing;
+  std::set<std::string> importing, unread(names.begin(), names.end());
   client::Cluster& cluster = clients_.cluster();
   for (std::size_t first = 0; first < names.size(); first += topics_per_request) {
     protocol::DescribeConfigsRequest request;
@@ -78,9 +78,12 @@ Task<std::set<std::string>> SettingsReader::read_topics(const backup::ClusterVie
     for (const auto& result : response->results) {
       const auto topic = state.topics.find(result.resource_name);
       if (topic == state.topics.end()) continue;
-      if (result.error_code == ErrorCode::topic_authorization_failed)
-        unreadable_topics_.insert(topic->first);
+      const bool is_denied = result.error_code == ErrorCode::topic_authorization_failed;
+      if (is_denied) unreadable_topics_.insert(topic->first);
+      if (is_denied || result.error_code == ErrorCode::unknown_topic_or_partition)
+        unread.erase(topic->first);
       if (result.error_code != ErrorCode::none) continue;
+      unread.erase(topic->first);
       unreadable_topics_.erase(topic->first);
       take_settings(result, topic->second);
       if (topic->second.overrides.contains(std::string(config::import_key)))
@@ -89,6 +92,10 @@ Task<std::set<std::string>> SettingsReader::read_topics(const backup::ClusterVie
   }
   has_read_all_ = true;
   omitted_.erase(topic_settings);
+  if (!unread.empty()) {
+    const std::string topics = backup::some_of({unread.begin(), unread.end()});
+    omitted_[topic_settings] = {"the broker did not return those of " + topics, {}};
+  }
   std::erase_if(unreadable_topics_,
                 [&](const std::string& name) { return !state.topics.contains(name); });
   co_return importing;

@@ -133,6 +133,8 @@ Task<Result<>> SettingsRestore::commit(const backup::OffsetsByGroup::value_type&
   for (const auto& [partition, code] : results) {
     if (code != ErrorCode::none) co_return fail(code, "the commit was rejected");
   }
+  if (results.size() < group.second.size())
+    co_return fail(ErrorCode::unknown_server_error, "the response lacks a partition");
   co_return Result<>();
 }
 
@@ -192,9 +194,11 @@ Task<Result<>> SettingsRestore::restore_users() {
     const auto response =
         co_await cluster.call_any(upsertion_of(user, credential), cluster.api_deadline());
     Result<> stored = without_value(response);
-    if (response && !response->results.empty() &&
-        response->results[0].error_code != ErrorCode::none)
+    if (response && response->results.empty()) {
+      stored = fail(ErrorCode::unknown_server_error, "the response lacks the user");
+    } else if (response && response->results[0].error_code != ErrorCode::none) {
       stored = fail(response->results[0].error_code, "the request was rejected");
+    }
     CO_TRY(settle(what, stored));
   }
   co_return Result<>();

@@ -119,6 +119,7 @@ cairn_test_program(cairn_quorum_tests SOURCES quorum_test.cpp quorum_disk_test.c
                    disk_health_test.cpp faulty_disk_test.cpp remote_tier_test.cpp static_quorum_test.cpp
                    LINK cairn_server cairn_client cairn_world cairn_runtime_asio)
 cairn_test_program(cairn_backup_command_tests SOURCES backup_cost_test.cpp backup_sweep_test.cpp backup_site.cpp
+                   backup_damage_test.cpp backup_responses_test.cpp
                    backup_command.cpp backup_clients.cpp quorum_cluster.cpp node.cpp sim_bucket.cpp
                    LINK cairn_backup_client cairn_server cairn_client cairn_world cairn_runtime_asio)
 cairn_test_program(cairn_checkers_tests SOURCES checkers_test.cpp checkers.cpp checkers_topics.cpp

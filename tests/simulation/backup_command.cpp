@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "backup_command.hpp"
 
+#include <cairn/protocol/header.hpp>
+
 #include "backup_clients.hpp"
 
 namespace cairn::simulation {
@@ -42,13 +44,28 @@ class BackupCommand::Stream final : public runtime::Stream {
     Bytes frame;
     for (const BytesView part : parts) append(frame, part);
     if (faults.rewrite) faults.rewrite(frame);
+    if (faults.rewrite_response) note_requests(frame);
     const std::array<BytesView, 1> whole{frame};
     co_return co_await inner_->write(whole);
   }
   runtime::Task<Result<std::size_t>> read_some(MutableBytes into) override {
-    return inner_->read_some(into);
+    if (!command_.faults_.rewrite_response) co_return co_await inner_->read_some(into);
+    while (rewritten_.empty()) {
+      CO_TRY(const std::size_t got, co_await inner_->read_some(responses_.space()));
+      if (got == 0) co_return got;
+      responses_.filled(got);
+      while (const auto frame = responses_.next().value()) rewrite_response(frame->bytes);
+    }
+    const std::size_t count = std::min(into.size(), rewritten_.size());
+    const auto end = rewritten_.begin() + static_cast<std::ptrdiff_t>(count);
+    std::copy(rewritten_.begin(), end, into.begin());
+    rewritten_.erase(rewritten_.begin(), end);
+    co_return count;
   }
-  runtime::Task<Result<>> wait_readable() override { return inner_->wait_readable(); }
+  runtime::Task<Result<>> wait_readable() override {
+    if (!rewritten_.empty()) co_return Result<>();
+    co_return co_await inner_->wait_readable();
+  }
   void interrupt_read() override { inner_->interrupt_read(); }
   std::uint64_t sent() const override { return inner_->sent(); }
   void close() override { inner_->close(); }
@@ -56,8 +73,38 @@ class BackupCommand::Stream final : public runtime::Stream {
   runtime::Endpoint local() const override { return inner_->local(); }
 
  private:
+  static constexpr std::size_t largest_frame = std::size_t{1} << 26;
+
+  void note_requests(BytesView written) {
+    requests_.put(written);
+    while (const auto frame = requests_.next().value()) {
+      protocol::Reader reader(frame->bytes);
+      const auto header = protocol::read_request_header(reader).value();
+      awaited_.emplace_back(static_cast<protocol::ApiKey>(header.request_api_key),
+                            header.request_api_version);
+    }
+  }
+
+  void rewrite_response(BytesView frame) {
+    const auto [key, version] = awaited_.front();
+    awaited_.pop_front();
+    protocol::Reader reader(frame);
+    ASSERT(protocol::read_response_header(reader, key, version), "the node's response is valid");
+    Bytes body = to_bytes(reader.rest());
+    const BytesView header = frame.first(frame.size() - body.size());
+    command_.faults_.rewrite_response(key, version, body);
+    Bytes length(4);
+    store_big_endian(length.data(), static_cast<std::int32_t>(header.size() + body.size()));
+    append(rewritten_, length);
+    append(rewritten_, header);
+    append(rewritten_, body);
+  }
+
   BackupCommand& command_;
   std::unique_ptr<runtime::Stream> inner_;
+  transport::FrameBuffer requests_{largest_frame}, responses_{largest_frame};
+  std::deque<std::pair<protocol::ApiKey, std::int16_t>> awaited_;  // with their versions
+  Bytes rewritten_;
 };
 
 class BackupCommand::Network final : public runtime::Network {

@@ -25,6 +25,8 @@ struct RequestFaults {
   std::function<void()> at_step = {};  // called instead, before that request to the store
   /// May change a request to the cluster, but not its size.
   std::function<void(Bytes& frame)> rewrite = {};
+  /// May replace the body of a response of the cluster.
+  std::function<void(protocol::ApiKey, std::int16_t version, Bytes& body)> rewrite_response = {};
 };
 
 class BackupCommand {

@@ -1,69 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each backup command meets a fault at each of its requests, a denial of each permission, and the
 // loss of each object. It reports that, or its result is complete; and a repetition finishes it.
-#include <gmock/gmock.h>
+#include "backup_sweep.hpp"
 
 #include <cairn/record/batch.hpp>
 
-#include "backup_site.hpp"
-
-namespace cairn::simulation::backup_sweep_test {
+namespace cairn::simulation::backup_sweep {
 namespace {
-
-using namespace std::chrono_literals;
-using enum RequestFault;
-using runtime::Task;
-using ::testing::AnyOf;
-using ::testing::Contains;
-using ::testing::HasSubstr;
-using ::testing::IsEmpty;
-
-constexpr std::uint64_t newest = 7;
-
-struct Backup {
-  BackupObjects objects;
-  std::string content;  // of the cluster at the newest point
-};
-
-const Backup& whole_backup() {
-  static const Backup backup = [] {
-    BackupSite source;
-    source.start_node();
-    source.write_history();
-    EXPECT_EQ(source.back_up().value().header.number, newest);
-    return Backup{source.bucket().objects(), source.cluster_content()};
-  }();
-  return backup;
-}
-
-/// `attempt` returns whether its command has reached the step.
-void for_each_step(std::initializer_list<RequestFault> kinds,
-                   const std::function<bool(const RequestFaults&)>& attempt) {
-  for (const RequestFault kind : kinds) {
-    for (int step = 0; !::testing::Test::HasFailure(); ++step) {
-      SCOPED_TRACE(fmt::format("fault {} at request {}", std::to_underlying(kind), step));
-      if (!attempt({kind, step})) break;
-    }
-  }
-}
-
-/// A store's failure must not be reported as damage, which tells the operator that data is lost.
-template <class T>
-void expect_no_false_alarm(const Result<T>& result, const RequestFaults& faults) {
-  if (result) return;
-  EXPECT_FALSE(backup_client::is_damage(result.error())) << result.error().message();
-  EXPECT_NE(faults.kind, lost_response) << result.error().message();
-}
-
-void expect_intact(BackupSite& site) {
-  const backup_client::Verification found = site.verify().value();
-  EXPECT_TRUE(found.is_newest_good);
-  EXPECT_THAT(found.problems, IsEmpty());
-}
-
-bool claims_all(const backup::Point& point) {
-  return point.header.kind == backup::PointKind::exact && point.header.omissions.empty();
-}
 
 /// Denies one operation on all resources of one type. Brokers need ClusterAction themselves.
 void for_each_denial(const std::function<void(std::vector<client::AccessRule>)>& attempt) {
@@ -76,22 +19,6 @@ void for_each_denial(const std::function<void(std::vector<client::AccessRule>)>&
       const std::string name = type == cluster ? "kafka-cluster" : "*";
       attempt({{type, literal, name, "User:*", "*", all, 3},
                {type, literal, name, "User:*", "*", operation, 2}});
-    }
-  }
-}
-
-/// Each object is missing, has a changed byte, or has the content of its predecessor.
-void for_each_damage(const std::function<void(const BackupObjects&)>& attempt) {
-  const BackupObjects& whole = whole_backup().objects;
-  for (auto object = std::next(whole.begin()); object != whole.end(); ++object) {
-    if (object->first.starts_with("clusters/")) continue;
-    for (const std::string_view damage : {"missing", "corrupt", "misplaced"}) {
-      SCOPED_TRACE(fmt::format("{} is {}", object->first, damage));
-      BackupObjects objects = whole;
-      if (damage == "missing") objects.erase(object->first);
-      if (damage == "corrupt") objects[object->first].back() ^= std::byte{1};
-      if (damage == "misplaced") objects[object->first] = std::prev(object)->second;
-      attempt(objects);
     }
   }
 }
@@ -133,16 +60,10 @@ TEST(BackupSweep, a_run_without_a_permission_stores_all_or_says_what_it_lacks) {
   });
 }
 
-Task<Result<>> write_for(BackupCommand& command, Duration time, std::uint64_t& last_point) {
-  const auto stop = std::make_shared<runtime::Latch>();
-  const auto stop_later = [](runtime::Clock& clock, Duration after, auto latch) -> Task<> {
-    co_await clock.sleep_for(after);
-    latch->set();
-  };
-  command.process().shard().tasks().spawn(stop_later(command.process().clock(), time, stop));
+backup_client::WriterOptions noting(std::uint64_t& last_point) {
   backup_client::WriterOptions options{.interval = 1s};
   options.on_point = [&last_point](const backup::Point& one) { last_point = one.header.number; };
-  co_return co_await write_backup(command.repository(), command.clients(), options, *stop);
+  return options;
 }
 
 TEST(BackupSweep, a_continuous_run_ends_with_an_error_only_before_its_first_point) {
@@ -154,7 +75,8 @@ TEST(BackupSweep, a_continuous_run_ends_with_an_error_only_before_its_first_poin
     source.replace_objects(before);
     std::uint64_t last_point = 0;
     const Result<> ended = source.run(
-        [&last_point](BackupCommand& one) { return write_for(one, 4s, last_point); }, faults);
+        [&last_point](BackupCommand& one) { return write_for(one, 4s, noting(last_point)); },
+        faults);
     const bool has_met_fault = source.has_met_fault();
     expect_no_false_alarm(ended, faults);
     EXPECT_TRUE(ended || last_point == 0);
@@ -346,4 +268,4 @@ TEST(BackupRun, leaves_out_a_topic_whose_restore_is_not_complete) {
 }
 
 }  // namespace
-}  // namespace cairn::simulation::backup_sweep_test
+}  // namespace cairn::simulation::backup_sweep

@@ -59,6 +59,8 @@ runtime::Task<Result<std::vector<ConfigEntry>>> Admin::describe_configs(
     response = co_await state_->ask_about(kind, name, std::move(request));
   }
   if (!response) co_return std::unexpected(response.error());
+  if (response->results.empty())
+    co_return fail(ErrorCode::unknown_server_error, "the response lacks the resource");
   std::vector<ConfigEntry> entries;
   for (const auto& result : response->results) {
     if (result.error_code != ErrorCode::none)
