@@ -54,6 +54,7 @@ runtime::Task<Result<>> check_last_epoch(runtime::Disk& disk, std::string state_
                                          const storage::PartitionLog& log) {
   const std::optional<log::EpochEntry> last = log.epochs().latest();
   const Result<Bytes> file = co_await runtime::read_file(disk, std::move(state_file));
+  if (!file && !runtime::is_not_found(file.error())) co_return std::unexpected(file.error());
   if (!last || !file) co_return Result<>{};  // load_election() judges the file itself
   const auto election = raft::decode_quorum_state(as_text(*file));
   if (!election || election->epoch >= last->epoch) co_return Result<>{};

@@ -22,5 +22,11 @@ TEST(Leaderless, distinguishes_an_election_from_a_leader_that_only_this_node_can
       "no leader: controller 3 cannot be reached (no response); controller 2 follows controller 3");
 }
 
+TEST(Leaderless, names_one_voter_or_many_that_have_not_elected_a_leader) {
+  EXPECT_EQ(why_leaderless({{BrokerId(1)}}), "no leader: controller 1 has not elected one yet");
+  EXPECT_EQ(why_leaderless({{BrokerId(1)}, {BrokerId(2)}, {BrokerId(3)}}),
+            "no leader: controllers 1, 2 and 3 have not elected one yet");
+}
+
 }  // namespace
 }  // namespace cairn::controller

@@ -4,6 +4,7 @@
 #include <cairn/metadata/features.hpp>
 #include <cairn/metadata/snapshot_file.hpp>
 #include <cairn/raft/control_records.hpp>
+#include <cairn/record/batch.hpp>
 
 #include "src/controller/metadata_log.hpp"
 #include "tests/unit/storage/stage.hpp"
@@ -303,6 +304,132 @@ TEST(MetadataLogFaults, a_follower_gets_the_bytes_of_a_snapshot_or_an_error) {
                     EXPECT_NE(code_of(done), ErrorCode::corrupt_message);
                     expect_whole_log(disk);
                   }});
+}
+
+void flip_bit(VoterDisk& disk, const std::string& path, std::size_t position) {
+  Bytes content = disk.stage.machine().content(path).value_or(Bytes());
+  content.at(position) ^= std::byte{0x10};
+  disk.stage.machine().damage(path, std::move(content));
+}
+
+TEST(MetadataLogFaults, a_voter_never_starts_with_a_later_epoch_in_its_log_than_in_quorum_state) {
+  const auto prepare = [](VoterDisk& disk) {
+    disk.fill();
+    disk.append(19, 1);
+    disk.kill();
+  };
+  const auto start = [](VoterDisk& disk) -> Result<> {
+    TRY(disk.open());
+    EXPECT_TRUE(disk.log().recovery().is_recovering());
+    return {};
+  };
+  fail_each_call({prepare, start, [](VoterDisk& disk, const Result<>&) {
+                    EXPECT_TRUE(disk.log().recovery().is_recovering());
+                  }});
+}
+
+TEST(MetadataLogFaults, a_corrupt_snapshot_is_kept_and_the_log_replaces_it) {
+  const auto prepare = [](VoterDisk& disk) {
+    disk.fill();
+    ASSERT_TRUE(disk.snapshot(VoterDisk::second));
+    disk.kill();
+    flip_bit(disk, file_of(VoterDisk::second), 70);
+  };
+  fail_each_call({prepare, &VoterDisk::open, [](VoterDisk& disk, const Result<>&) {
+                    expect_whole_log(disk);
+                    EXPECT_EQ(disk.log().snapshots(), std::vector{VoterDisk::first});
+                    const std::string kept = file_of(VoterDisk::second) + ".damaged";
+                    EXPECT_TRUE(disk.stage.machine().content(kept));
+                  }});
+}
+
+TEST(MetadataLogFaults, a_corrupt_batch_is_not_served_even_if_its_marker_cannot_be_written) {
+  const auto prepare = [](VoterDisk& disk) {
+    disk.fill();
+    flip_bit(disk, "/data/__cluster_metadata-0/00000000000000000000.log", 70);
+  };
+  const auto serve = [](VoterDisk& disk) -> Result<> {
+    const auto records = disk.stage.run(disk.log().read_raw(Offset(0), 1));
+    EXPECT_FALSE(records);
+    if (code_of(records) != ErrorCode::corrupt_message) return fail(code_of(records));
+    return {};
+  };
+  fail_each_call({prepare, serve, [](VoterDisk& disk, const Result<>& is_marked) {
+                    EXPECT_TRUE(!is_marked || disk.log().recovery().is_recovering());
+                  }});
+}
+
+TEST(MetadataLogFaults, no_flipped_bit_of_a_segment_is_served) {
+  VoterDisk disk;
+  disk.fill();
+  const std::string path = "/data/__cluster_metadata-0/00000000000000000000.log";
+  const Bytes intact = disk.stage.machine().content(path).value_or(Bytes());
+  ASSERT_FALSE(intact.empty());
+  for (std::size_t position = 0; position < intact.size(); position += 3) {
+    VoterDisk corrupt;
+    corrupt.fill();
+    flip_bit(corrupt, path, position);
+    const auto records = corrupt.stage.run(corrupt.log().read_raw(Offset(0), intact.size()));
+    if (!records) continue;
+    for (record::BatchIterator all(records->view()); all.next();) {
+      EXPECT_TRUE(std::ranges::equal(records->view().first(all.position()),
+                                     BytesView(intact).first(all.position())))
+          << position;
+    }
+  }
+}
+
+TEST(MetadataLogFaults, a_recovery_ends_durably_or_reports_a_failure) {
+  const auto prepare = [](VoterDisk& disk) {
+    disk.fill();
+    ASSERT_TRUE(disk.stage.run(disk.log().recovery().begin()));
+  };
+  const auto end = [](VoterDisk& disk) {
+    Result<> ended = disk.stage.run(disk.log().recovery().end());
+    EXPECT_EQ(disk.log().recovery().is_recovering(), !ended);
+    return ended;
+  };
+  const Sweep sweep{prepare, end, [](VoterDisk& disk, const Result<>& done) {
+                      EXPECT_TRUE(!done || !disk.log().recovery().is_recovering());
+                    }};
+  int failing = 0;
+  while (fail_call(sweep, failing, world::CallFault::io_error, &VoterDisk::lose_power)) ++failing;
+  EXPECT_GT(failing, 0);
+}
+
+TEST(MetadataLogFaults, a_start_deletes_the_unfinished_snapshots_that_kafka_leaves) {
+  VoterDisk disk;
+  disk.fill();
+  const std::string leftovers[] = {file_of(VoterDisk::second) + ".deleted",
+                                   file_of(VoterDisk::second) + ".part.tmp"};
+  for (const std::string& path : leftovers) {
+    ASSERT_TRUE(disk.stage.run(runtime::write_file(disk.stage.process().disk(), path, to_bytes("x"),
+                                                   runtime::Durability::synced)));
+  }
+  disk.kill();
+  ASSERT_TRUE(disk.open());
+  expect_whole_log(disk);
+  for (const std::string& path : leftovers) EXPECT_FALSE(disk.stage.machine().content(path));
+}
+
+TEST(MetadataLogFaults, a_first_start_takes_the_records_of_bootstrap_checkpoint_or_fails) {
+  const std::string path = "/data/bootstrap.checkpoint";
+  std::vector<metadata::Record> records =
+      metadata::bootstrap_records(metadata::latest_metadata_version);
+  records.resize(1);
+  const auto prepare = [&](VoterDisk& disk) {
+    metadata::SnapshotWriter writer({0, 1, three_voters(), Epoch(0), 0}, records);
+    Bytes file;
+    for (Bytes chunk = writer.next(); !chunk.empty(); chunk = writer.next()) append(file, chunk);
+    ASSERT_TRUE(disk.stage.run(runtime::replace_file(disk.stage.process().disk(), path, file)));
+  };
+  fail_each_call({prepare, &VoterDisk::open, [](VoterDisk& disk, const Result<>&) {
+                    EXPECT_EQ(disk.loaded.bootstrap.size(), 1U);
+                  }});
+  VoterDisk disk;
+  prepare(disk);
+  flip_bit(disk, path, 70);
+  EXPECT_FALSE(disk.open());
 }
 
 }  // namespace cairn::controller::metadata_log_faults_test

@@ -66,5 +66,25 @@ TEST_F(PeersTest, tell_of_no_lost_connection_but_that_of_heartbeats) {
   EXPECT_TRUE(world_.run_until([&] { return lost_ > 0; }));
 }
 
+TEST_F(PeersTest, keep_their_address_if_a_response_names_none_that_is_usable) {
+  const raft::VoterSet record({voter(3, "old")});
+  peers_.learn(record);
+  const std::vector<raft::Endpoint> unusable[] = {{}, at(""), {{"CONTROLLER", "new", 0}}};
+  for (const auto& endpoints : unusable) peers_.learn_leader(BrokerId(3), endpoints, record);
+  EXPECT_EQ(peers_.name_of(BrokerId(3)), "controller 3 at old:9093");
+  peers_.learn_leader(BrokerId(-2), at("new"), record);
+  EXPECT_EQ(peers_.name_of(BrokerId(-2)), "the controller at ?");
+}
+
+TEST_F(PeersTest, that_move_get_new_connections_and_the_others_keep_theirs) {
+  const raft::VoterSet record({voter(3, "old")});
+  peers_.learn(record);
+  const auto staying = peers_.find(BrokerId(2), Lane::votes);
+  ASSERT_EQ(peers_.find(BrokerId(3), Lane::votes)->endpoint().host, "old");
+  peers_.learn_leader(BrokerId(3), at("new"), record);
+  EXPECT_EQ(peers_.find(BrokerId(3), Lane::votes)->endpoint().host, "new");
+  EXPECT_EQ(peers_.find(BrokerId(2), Lane::votes), staying);
+}
+
 }  // namespace
 }  // namespace cairn::controller
