@@ -143,7 +143,8 @@ Task<bool> IsrChanges::is_in_force(ReplicaKey key, IsrProposal present) {
     co_return false;
   }
   const auto& answers = response->topics.front().partitions;
-  co_return !answers.empty() && answers.front().error_code == ErrorCode::none;
+  co_return !answers.empty() && answers.front().partition_index == key.partition.value() &&
+      answers.front().error_code == ErrorCode::none;
 }
 
 void IsrChanges::count(const IsrProposal& committed) {

@@ -13,8 +13,9 @@ struct Leader : ScriptedBroker {
     protocol::FetchResponse response;
     const bool compares = request.replica_id == debugging_replica_id;
     fetches += compares ? 0 : 1;
-    response.error_code = error;
-    if (error != ErrorCode::none) return response;
+    response.error_code = request.session_epoch > 0 ? session_error : ErrorCode::none;
+    if (error != ErrorCode::none) response.error_code = error;
+    if (response.error_code != ErrorCode::none) return response;
     response.session_id = session_id;
     if (is_silent && request.session_epoch > 0) return response;
     if (request.topics.empty()) return response;
@@ -40,6 +41,7 @@ struct Leader : ScriptedBroker {
   static constexpr std::int64_t latest = -1, earliest = -2;
   std::int64_t end = 4, ignored_mark = 0;
   ErrorCode error = ErrorCode::none;
+  ErrorCode session_error = ErrorCode::none;  // of incremental requests
   std::int32_t session_id = 0;
   bool is_silent = false;  // as for a partition that has not changed within a session
   int fetches = 0;
@@ -160,6 +162,42 @@ TEST_F(FaultyLeader, a_rebuild_does_not_take_the_isr_below_its_minimum) {
   ASSERT_FALSE(controller->reports.empty());
   for (const metadata::LogReport& report : controller->reports)
     EXPECT_NE(report.evidence, metadata::LogEvidence::loss);
+}
+
+TEST_F(FaultyLeader, that_has_lost_the_fetch_session_gets_a_new_one_and_is_not_reported_for_it) {
+  leader.session_id = 7;
+  for (const ErrorCode code :
+       {ErrorCode::invalid_fetch_session_epoch, ErrorCode::fetch_session_topic_id_error}) {
+    leader.session_error = code;
+    const int fetches = leader.fetches;
+    for (int second = 0; second < 10; ++second) {
+      stage.world().run_for(1s);
+      for (const status::FailingFetch& one : replication->fetchers().failing_fetches())
+        EXPECT_NE(one.error, to_string(code));
+    }
+    EXPECT_GT(leader.fetches, fetches + 2);
+  }
+}
+
+TEST_F(FaultyLeader, a_rebuild_discards_nothing_if_the_others_leave_the_isr_meanwhile) {
+  need_rebuild();
+  ASSERT_TRUE(stage.world().run_until([&reports = controller->reports] {
+    return !reports.empty() && reports.back().evidence == metadata::LogEvidence::loss;
+  }));
+  state.leader_epoch = Epoch(6);
+  state.leader = no_broker;
+  state.isr.clear();
+  publish();
+  EXPECT_EQ(end_after(60s), Offset(4));
+}
+
+TEST_F(FaultyLeader, that_is_shorter_causes_no_truncation_while_the_log_cannot_be_read) {
+  leader.end = 2;
+  stage.machine().faults().fails = [](std::string_view operation, const std::string& path) {
+    return operation == "read" && path.ends_with(".log");
+  };
+  EXPECT_EQ(end_after(10s), Offset(4));
+  stage.machine().faults() = {};
 }
 
 }  // namespace cairn::partition::faulty_leader_test

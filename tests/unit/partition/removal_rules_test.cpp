@@ -49,4 +49,18 @@ TEST_F(RepairedReplica, reports_a_loss_and_stays_out_of_the_isr_FIX2) {
   EXPECT_TRUE(is_kept_out_of_isr(*partition, image, self));
 }
 
+TEST_F(RepairedReplica, is_not_in_sync_by_an_image_in_which_its_broker_is_still_fenced) {
+  metadata::Partition state;
+  state.replicas = state.isr = {other, self};
+  auto topic = std::make_shared<metadata::Topic>();
+  topic->partitions.set(PartitionIndex(0), state);
+  metadata::Image image{};
+  image.topics.set(partition->topic_id(), topic);
+  partition->follow(other, Epoch(5));
+  stage.log()->damage().removed().ranges.insert({Offset(0), Offset(2)});
+  EXPECT_TRUE(is_kept_out_of_isr(*partition, image, self));
+  ASSERT_TRUE(take({}, 0, 0));
+  EXPECT_FALSE(is_kept_out_of_isr(*partition, image, self)) << "this leader has accepted its log";
+}
+
 }  // namespace cairn::partition::removal_rules_test

@@ -338,6 +338,48 @@ TEST_F(RepairsTest, keeps_a_lost_segment_open_while_an_in_sync_replica_cannot_re
   EXPECT_EQ(rebuilt_from, std::vector{Offset(0)});
 }
 
+/// One run of a sweep. Its call to the disk fails once, which may take the log directory offline.
+class RepairWithFailingCall : public RepairsTest {
+ public:
+  /// Returns whether the repair made that many calls.
+  bool run(int failing, bool has_wrong_epochs) {
+    fill();
+    has_wrong_epochs ? shift_epoch_checkpoint() : flip(5);
+    scrub();
+    start();
+    if (has_wrong_epochs) leader.corrupt = {6};
+    int calls = 0;
+    stage.machine().faults().fails = [&](std::string_view, const std::string&) {
+      return calls++ == failing;
+    };
+    repairs->submit(partition);
+    stage.world().run_for(60s);
+    stage.machine().faults() = {};
+    // A batch in doubt that cannot be read may be on a bad sector, so it is fetched again.
+    const bool is_rebuilt = !rebuilt_from.empty();
+    EXPECT_TRUE(!is_rebuilt || (has_wrong_epochs && rebuilt_from == std::vector{Offset(12)}));
+    if (log().healthy()) {
+      EXPECT_EQ(served(), batches(0, is_rebuilt ? 6 : 12));
+    }
+    TearDown();
+    return calls > failing;
+  }
+
+ private:
+  void TestBody() override {}
+};
+
+TEST(RepairFaults, end_with_the_right_batches_or_an_offline_directory) {
+  for (const bool has_wrong_epochs : {false, true}) {
+    int failing = 0;
+    for (; !HasFailure(); ++failing) {
+      SCOPED_TRACE(fmt::format("call {}, wrong epochs: {}", failing, has_wrong_epochs));
+      if (!RepairWithFailingCall().run(failing, has_wrong_epochs)) break;
+    }
+    EXPECT_GT(failing, 2);
+  }
+}
+
 /// `cairn log repair` has left a marker for the batches 2 to 7. A batch that another replica has
 /// with the same bytes stands for a transaction marker, which that command keeps.
 class RemovedRangeTest : public RepairsTest {
@@ -394,6 +436,22 @@ TEST_F(RemovedRangeTest, stays_while_an_in_sync_replica_gives_no_evidence) {
   EXPECT_FALSE(is_forgotten());
   EXPECT_EQ(log().damage().removed().unavailable_in, Epoch(5));
   EXPECT_TRUE(rebuilt_from.empty());
+}
+
+TEST_F(RemovedRangeTest, stays_while_the_start_of_another_log_cannot_be_found) {
+  log().damage().removed().ranges.insert({Offset(12), Offset(16)});
+  leader.begin = follower.begin = 7;
+  follower.corrupt = {7};
+  compare();
+  EXPECT_EQ(log().damage().removed().ranges.size(), 2U);
+  EXPECT_TRUE(rebuilt_from.empty());
+}
+
+TEST_F(RemovedRangeTest, is_forgotten_if_it_lies_beyond_the_log_end) {
+  log().damage().removed().ranges = {{Offset(24), Offset(30)}};
+  compare();
+  EXPECT_TRUE(is_forgotten());
+  EXPECT_EQ(leader.fetches, 0) << "replication fetches those offsets";
 }
 
 TEST_F(RemovedRangeTest, stays_if_the_leader_has_changed_or_its_marker_cannot_be_deleted) {

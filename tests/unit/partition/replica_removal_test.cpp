@@ -5,6 +5,7 @@
 #include <cairn/log/names.hpp>
 #include <cairn/runtime/disk.hpp>
 
+#include "../storage/damaged_log.hpp"
 #include "table_stage.hpp"
 
 namespace cairn::partition::replica_removal_test {
@@ -128,6 +129,33 @@ TEST_F(ReplicaRemoval, applies_a_longer_retention_to_a_withheld_replica_X6) {
   ASSERT_EQ(node.find("moved"), nullptr);
   set("retention.ms", "-1");
   EXPECT_EQ(log->options().retention.retention_ms, -1);
+}
+
+TEST_F(ReplicaRemoval, takes_no_other_file_for_a_segment_that_has_the_removal) {
+  runtime::Disk& disk = node.stage().process().disk();
+  const std::string folder = "/a/" + std::string(log::metadata_log_directory);
+  ASSERT_TRUE(node.stage().run(disk.create_directory(folder)));
+  const std::string deleted = folder + "/00000000000000000000.log.deleted";
+  ASSERT_TRUE(
+      node.stage().run(runtime::write_file(disk, deleted, Bytes(), runtime::Durability::synced)));
+  remove_both(Offset(101));
+  EXPECT_EQ(segments_of("deleted").size(), 1U);
+}
+
+TEST_F(ReplicaRemoval, stops_serving_a_replica_whose_directory_cannot_be_renamed) {
+  node.stage().machine().faults().fails = [](std::string_view operation, const std::string& path) {
+    return operation == "rename" && path.starts_with("/a/moved");
+  };
+  remove_both(Offset(100));
+  EXPECT_EQ(segments_of("moved").size(), 1U);
+  node.stage().machine().faults() = {};
+}
+
+TEST_F(ReplicaRemoval, deletes_no_records_for_an_invalid_retention_and_says_so) {
+  const storage::testing::damaged::Errors errors;
+  set("retention.ms", "soon");
+  EXPECT_EQ(node.find("moved")->log().options().retention.retention_ms, -1);
+  EXPECT_TRUE(errors.text().contains("topic moved has an invalid value for retention.ms"));
 }
 
 }  // namespace cairn::partition::replica_removal_test

@@ -45,6 +45,7 @@ class ScriptedController : public ControllerChannel {
         for (const auto& member : asked.new_isr_with_epochs) answer.isr.push_back(member.broker_id);
       }
     }
+    if (spoil) spoil(response);
     co_return response;
   }
 
@@ -61,6 +62,7 @@ class ScriptedController : public ControllerChannel {
   std::vector<protocol::AlterPartitionRequest> requests;
   std::vector<metadata::LogReport> reports;
   ErrorCode error = ErrorCode::none;
+  std::function<void(protocol::AlterPartitionResponse&)> spoil;
   int lost = 0;
   int most_at_once = 0;
 

@@ -318,4 +318,42 @@ TEST_F(TieredReplica, reports_an_object_that_fails_searches_by_time_until_it_is_
   EXPECT_FALSE(find_time(began + 9'000).value());
 }
 
+class UploadWithFailingCall : public TieredReplica {
+ public:
+  /// Returns whether the upload made that many calls.
+  bool run(int failing) {
+    int calls = 0;
+    stage.machine().faults().fails = [&](std::string_view, const std::string&) {
+      return calls++ == failing;
+    };
+    const Result<> uploaded = upload();
+    stage.machine().faults() = {};
+    const Result<bool> restarted = restart();
+    EXPECT_TRUE(!uploaded || restarted == true);
+    if (restarted == true) {
+      follower->log().set_high_watermark(Offset(6));
+      EXPECT_EQ(to_bytes(read(Offset(0)).value().records.view()), batches(0, 3));
+      EXPECT_TRUE(knows_producer(0));
+    }
+    return calls > failing;
+  }
+
+ private:
+  void TestBody() override {}
+};
+
+TEST(UploadFaults, leave_a_whole_segment_or_none) {
+  for (int failing = 0; !HasFailure(); ++failing) {
+    SCOPED_TRACE(failing);
+    if (!UploadWithFailingCall().run(failing)) break;
+  }
+}
+
+TEST_F(TieredReplica, lists_no_segment_after_uploads_were_disabled) {
+  stage.options.tiering.is_enabled = false;
+  uploader->configure(stage.options, 1);
+  EXPECT_FALSE(upload());
+  EXPECT_EQ(topic.end(), Offset(0));
+}
+
 }  // namespace cairn::partition::tiered_replica_test
