@@ -207,5 +207,65 @@ TEST(ContinuousBackup, of_an_idle_cluster_writes_one_point_when_an_hour_has_pass
   EXPECT_EQ(points, 2);
 }
 
+TEST(ContinuousBackup, replaces_the_packs_that_disappear_at_any_of_its_requests) {
+  BackupSite site;
+  site.start_node();
+  site.write_history();
+  const BackupObjects before = site.bucket().objects();
+  for (int step = 0; step < 40 && !HasFailure(); ++step) {
+    SCOPED_TRACE(step);
+    site.replace_objects(before);
+    const auto lose_packs = [&site] {
+      for (const std::string& key : keys_in(site.bucket().objects(), "/packs/"))
+        site.bucket().lose(key);
+    };
+    EXPECT_TRUE(site.run([](BackupCommand& one) { return write_for(one, 20s, {.interval = 2s}); },
+                         {.step = step, .at_step = lose_packs}));
+    EXPECT_TRUE(site.verify().value().is_newest_good);
+  }
+}
+
+TEST(ContinuousBackup, ends_at_a_cancellation_and_leaves_an_intact_backup) {
+  BackupSite site;
+  site.start_node();
+  site.write_history();
+  const BackupObjects before = site.bucket().objects();
+  for_each_step({cancelled}, [&](const RequestFaults& faults) {
+    site.replace_objects(before);
+    const Result<> ended =
+        site.run([](BackupCommand& one) { return write_for(one, 1s, {.interval = 1s}); }, faults);
+    const bool has_met_fault = site.has_met_fault();
+    expect_no_false_alarm(ended, faults);
+    expect_intact(site);
+    return has_met_fault;
+  });
+}
+
+TEST(DamagedBackup, keeps_its_last_exact_point_while_later_ones_are_inexact_and_requests_fail) {
+  BackupSite site;
+  site.start_node();
+  site.write_history();
+  ASSERT_TRUE(
+      site.add_acls({{2, 3, "*", "User:*", "*", 2, 3}, {2, 3, "table", "User:*", "*", 3, 2}}));
+  ASSERT_EQ(site.back_up().value().header.kind, backup::PointKind::inexact);
+  const BackupObjects before = site.bucket().objects();
+  for_each_step({denied_once}, [&](const RequestFaults& faults) {
+    site.replace_objects(before);
+    expect_no_false_alarm(site.back_up(faults), faults);
+    bool has_met_fault = site.has_met_fault();
+    expect_no_false_alarm(site.prune(faults), faults);
+    has_met_fault |= site.has_met_fault();
+    EXPECT_EQ(site.verify().value().last_good_exact.point, newest - 1);
+    return has_met_fault;
+  });
+  BackupObjects objects = before;
+  corrupt_point(objects, newest - 1);
+  site.replace_objects(objects);
+  EXPECT_TRUE(site.back_up());
+  const BackupObjects kept = site.bucket().objects();
+  EXPECT_FALSE(site.prune()) << "an older exact point is the newest that can be restored";
+  EXPECT_TRUE(site.bucket().objects() == kept);
+}
+
 }  // namespace
 }  // namespace cairn::simulation::backup_sweep

@@ -5,11 +5,13 @@
 #include <cairn/protocol/messages/alter_user_scram_credentials.hpp>
 #include <cairn/protocol/messages/create_acls.hpp>
 #include <cairn/protocol/messages/create_topics.hpp>
+#include <cairn/protocol/messages/delete_records.hpp>
 #include <cairn/protocol/messages/describe_configs.hpp>
 #include <cairn/protocol/messages/describe_log_dirs.hpp>
 #include <cairn/protocol/messages/fetch.hpp>
 #include <cairn/protocol/messages/incremental_alter_configs.hpp>
 #include <cairn/protocol/messages/list_offsets.hpp>
+#include <cairn/protocol/messages/metadata.hpp>
 #include <cairn/protocol/messages/offset_commit.hpp>
 #include <cairn/protocol/messages/offset_fetch.hpp>
 #include <cairn/protocol/messages/produce.hpp>
@@ -188,6 +190,7 @@ TEST(BackupResponses, a_restore_is_complete_or_says_what_it_lacks) {
   };
   for_each_spoiled<ProduceResponse>(attempt);
   for_each_spoiled<CreateTopicsResponse>(attempt);
+  for_each_spoiled<DeleteRecordsResponse>(attempt);
   for_each_spoiled<DescribeConfigsResponse>(attempt);
   for_each_spoiled<IncrementalAlterConfigsResponse>(attempt);
 }
@@ -247,6 +250,44 @@ TEST(BackupResponses, a_restore_writes_no_topic_that_has_the_mark_of_another_res
   };
   EXPECT_THAT(restore_report(changing<DescribeConfigsResponse>(another_mark)),
               Contains(HasSubstr("another client has created or deleted the topic")));
+}
+
+TEST(BackupResponses, a_single_run_stores_no_point_if_the_cluster_is_replaced_meanwhile) {
+  SourceSite source;
+  const std::size_t objects = source.bucket().objects().size();
+  bool has_begun = false;
+  RequestFaults faults = changing<MetadataResponse>([&has_begun](MetadataResponse& response) {
+    if (has_begun) response.cluster_id = "another";
+  });
+  faults.at_step = [&has_begun] { has_begun = true; };
+  EXPECT_FALSE(source.back_up(faults));
+  EXPECT_EQ(source.bucket().objects().size(), objects);
+}
+
+Task<Result<>> create_many_topics(BackupCommand& command) {
+  std::vector<client::NewTopic> topics{{"wide", 900, 1, {}, {}}};
+  for (int number = 0; number < 210; ++number)
+    topics.push_back({fmt::format("t{}", number), 1, 1, {}, {{"segment.ms", "90000000"}}});
+  CO_TRY(co_await command.clients().admin.create_topics(std::move(topics)));
+  co_return Result<>();
+}
+
+TEST(LargeCluster, is_copied_and_restored_in_several_requests) {
+  BackupSite source;
+  source.start_node();
+  ASSERT_TRUE(source.run(create_many_topics));
+  source.world().run_for(10s);
+  ASSERT_TRUE(source.run([](BackupCommand& one) { return write_for(one, 3s, {.interval = 1s}); }));
+  const backup::Point point = source.back_up().value();
+  ASSERT_TRUE(claims_all(point));
+  BackupSite target(source.bucket().objects());
+  target.start_node();
+  ASSERT_TRUE(target.restore());
+  target.replace_objects({});
+  const backup::Point again = target.back_up().value();
+  EXPECT_EQ(again.state.topics.size(), 211U);
+  EXPECT_EQ(again.state.topics.at("wide").partitions, 900);
+  EXPECT_EQ(again.state.topics.at("t99").overrides.at("segment.ms"), "90000000");
 }
 
 }  // namespace
