@@ -244,3 +244,26 @@ def test_a_stored_backup_of_format_1_is_restored(cli, folder):
         "1 b 2 1700000000000", "2  kept 1700000000000", "7 c 3 1700000000000"]
     assert bounds(cli, "t") == [(1, 8)] and committed(cli, "billing") == {("t", 0): 2}
     assert "alice" in cli("user", "list") and "producer_byte_rate" in cli("quota", "list")
+
+
+@pytest.mark.staged
+def test_a_point_is_inexact_while_a_lost_segment_may_hide_an_abort(node, cli, backup, target):
+    cli("topic", "create", "t", "--config", "segment.ms=50")
+    owner = Owner(node.bootstrap, "app", timeout_ms=900_000)
+    assert owner.write("t", b"aborted") == (0, 0)
+    time.sleep(0.06)  # longer than segment.ms
+    assert owner.end(False) == 0
+    wait_for_records(lambda: owner.client.latest_offset("t") == 2, "the ABORT marker")
+    time.sleep(0.06)
+    assert owner.write("t", b"kept") == (0, 2) and owner.end(True) == 0
+    wait_for_records(lambda: owner.client.latest_offset("t") == 4, "the COMMIT marker")
+    node.stop()
+    (node.directory / "data" / "t-0" / f"{1:020}.log").unlink()
+    node.start()
+    point = backup.once(code=3)
+    assert point["kind"] == "inexact" and "t-0 below offset 2" in str(point)
+    assert "--inexact" in refusal(target, "restore", backup.url)
+    cli("topic", "trim", "t", "--before", 2)
+    assert backup.once()["kind"] == "exact"
+    target.attempt("restore", backup.url)
+    assert values(target, "t") == ["kept"]
