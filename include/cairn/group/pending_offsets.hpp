@@ -33,7 +33,6 @@ class PendingOffsets {
       for (const auto& [key, offset] : offsets) visit(key.group, key.partition, offset);
     }
   }
-  bool empty() const { return counts_.empty(); }
 
   bool operator==(const PendingOffsets&) const = default;
 

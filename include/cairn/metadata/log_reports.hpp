@@ -67,7 +67,6 @@ class LogReports {
   /// The active broker with the most complete log; no_broker if none has reported.
   BrokerId most_complete(const Image& image, const TopicId& topic, PartitionIndex index) const;
 
-  bool empty() const { return partitions_.empty(); }
   void clear() { partitions_.clear(); }
 
  private:

@@ -64,8 +64,6 @@ class Connection : public runtime::Hook<InHost> {
   /// Called now and then by the host: gives back the buffer of a connection that is quiet,
   /// closes one that is idle, or whose peer takes no bytes.
   void look_after(Instant now);
-  const runtime::Stream& stream() const { return *stream_; }
-  bool busy() const { return !replies_.empty(); }
 
  private:
   struct Exchange {  // a request in progress, in request order
