@@ -58,7 +58,7 @@ def replace_prefix(file: pathlib.Path, environment: pathlib.Path) -> None:
 def check_glibc(file: pathlib.Path) -> None:
     newest = max(map(int, re.findall(rb"\0GLIBC_2\.(\d+)", file.read_bytes())), default=0)
     if newest > OLDEST_GLIBC:
-        sys.exit(f"{file} needs glibc 2.{newest}: choose another version of it in packaging/environment.yaml")
+        sys.exit(f"{file} needs glibc 2.{newest}: choose another version of it in packaging/environment.yaml, and refresh the lock file")
 
 
 def packages_of(environment: pathlib.Path, files: set[str]) -> list[Package]:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Everything that the build and scripts/test need, from conda-forge. scripts/install-packages creates it in build/conda on
 # systems whose own packages do not suffice, and scripts/package builds the portable archive with it.
+# After a change, run `scripts/conda-environment --lock`: an architecture that has a lock file installs only that.
 name: cairn
 channels: [conda-forge, nodefaults]
 dependencies:
