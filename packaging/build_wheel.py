@@ -5,20 +5,25 @@ archive that is unpacked at PREFIX. A wheel is a zip file, so this needs no buil
 
 import base64
 import hashlib
+import json
 import pathlib
 import platform
 import sys
 import zipfile
 from collections.abc import Iterator
 
+import sbom
+
 PACKAGE = "cairn_testing"
 SOURCES = pathlib.Path(__file__).parent / "python" / PACKAGE
 TAG = f"py3-none-manylinux_2_28_{platform.machine()}"
-METADATA = """Metadata-Version: 2.1
+METADATA = """Metadata-Version: 2.4
 Name: cairn-testing
 Version: {version}
 Summary: A real Kafka-compatible cluster for tests, without Docker or Java
-License: Apache-2.0
+License-Expression: {expression}
+{license_files}
+Description-Content-Type: text/markdown
 Requires-Python: >=3.9
 Classifier: Framework :: Pytest
 Classifier: Typing :: Typed
@@ -43,13 +48,25 @@ def files_below(folder: pathlib.Path, *patterns: str) -> Iterator[tuple[str, byt
                 yield file.relative_to(folder).as_posix(), file.read_bytes()
 
 
+def license_expression(documents: pathlib.Path) -> str:
+    """PEP 639: the expression covers all files of the wheel, so it has the license of each library in the SBOM."""
+    bill = json.loads((documents / sbom.FILE_NAME).read_bytes())
+    components = [bill["metadata"]["component"], *bill["components"]]
+    terms = dict.fromkeys(one["expression"] for component in components for one in component["licenses"])
+    return " AND ".join(f"({term})" if " OR " in term.upper() else term for term in terms)
+
+
 def contents(prefix: pathlib.Path, version: str, info: str) -> dict[str, bytes]:
     files = {f"{PACKAGE}/{name}": content for name, content in files_below(SOURCES, "*.py", "py.typed")}
     files |= {f"{PACKAGE}/prefix/{name}": content for name, content in files_below(prefix, "bin/cairn", "bin/cairnd", "lib/cairn/**/*")}
-    notices = files_below(prefix / "share/doc/cairn", "LICENSE", "THIRD-PARTY.md", "licenses/*")
-    files |= {f"{info}/{name}": content for name, content in notices}
-    files |= {f"{info}/sboms/{name}": content for name, content in files_below(prefix / "share/doc/cairn", "*.cdx.json")}
-    texts = {"METADATA": METADATA.format(version=version), "WHEEL": WHEEL, "entry_points.txt": ENTRY_POINTS}
+    documents = prefix / "share/doc/cairn"
+    licenses = dict([*files_below(documents, "LICENSE"), *files_below(documents / "licenses", "*")])
+    files |= {f"{info}/licenses/{name}": content for name, content in licenses.items()}
+    files |= {f"{info}/{name}": content for name, content in files_below(documents, "THIRD-PARTY.md")}
+    files |= {f"{info}/sboms/{name}": content for name, content in files_below(documents, "*.cdx.json")}
+    metadata = METADATA.format(version=version, expression=license_expression(documents),
+                               license_files="\n".join(f"License-File: {name}" for name in licenses))
+    texts = {"METADATA": metadata, "WHEEL": WHEEL, "entry_points.txt": ENTRY_POINTS}
     return files | {f"{info}/{name}": text.encode() for name, text in texts.items()}
 
 
