@@ -18,7 +18,8 @@ bool matches(std::string_view entry, std::string_view topic) {
 
 bool Selection::contains(std::string_view topic) const {
   constexpr std::string_view internal[] = {offsets_topic, transactions_topic, shares_topic,
-                                           config::remote_metadata_topic, "__cluster_metadata"};
+                                           config::remote_metadata_topic,
+                                           internal_topics::metadata_topic};
   const auto names_it = [topic](std::string_view entry) { return matches(entry, topic); };
   return std::ranges::none_of(internal, names_it) && std::ranges::none_of(excluded, names_it) &&
          (included.empty() || std::ranges::any_of(included, names_it));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cairn/backup/restore_plan.hpp>
 #include <cairn/backup_client/clients.hpp>
+#include <cairn/config/describe.hpp>
 #include <cairn/protocol/backup_tags.hpp>
 #include <cairn/protocol/messages/describe_user_scram_credentials.hpp>
 
@@ -52,13 +53,14 @@ Task<Result<backup::Rows<backup::QuotaEntity, std::map<std::string, double>>>> C
 }
 
 Task<Result<client::Configs>> Clients::own_settings(backup::ConfigResource resource) {
-  constexpr std::int8_t default_of_all_brokers = 3, of_group = 8;
+  using config::ConfigSource;
+  const ConfigSource own_source =
+      resource.second.empty() ? ConfigSource::dynamic_default_broker : ConfigSource::group;
   CO_TRY(const auto entries,
          co_await admin.describe_configs(client::ResourceKind(resource.first), resource.second));
   client::Configs own;
   for (const client::ConfigEntry& entry : entries) {
-    const bool is_own =
-        entry.source == (resource.second.empty() ? default_of_all_brokers : of_group);
+    const bool is_own = ConfigSource(entry.source) == own_source;
     if (is_own && backup::is_portable_setting(entry.name)) own[entry.name] = entry.value;
   }
   co_return own;

@@ -2,6 +2,7 @@
 // The changes that the console can make to ACLs and SCRAM users.
 #include <cairn/base/ip_address.hpp>
 #include <cairn/base/required.hpp>
+#include <cairn/metadata/scram_users.hpp>
 
 #include "acl_words.hpp"
 #include "change.hpp"
@@ -116,7 +117,6 @@ Reply remove_acl(Call call) {
 /// All credentials of the user change, so that the old password is valid for no mechanism.
 Reply set_user(Call call) {
   constexpr std::int32_t iterations = 4'096;
-  constexpr std::int8_t sha_512 = 2;
   Change change{call.arguments.flag("preview"), "cairn user set"};
   const std::string name = read_user_name(call.arguments);
   const security::Secret password{call.arguments.required("password")};
@@ -125,8 +125,8 @@ Reply set_user(Call call) {
   CO_TRY(check_preview(call, change, AclOperation::alter, AclResource::cluster));
   CO_TRY(auto credentials, co_await credentials_of(call.workspace, name));
   const bool is_new = credentials.empty();
-  if (std::ranges::count(credentials, sha_512, &client::ScramUser::mechanism) == 0)
-    credentials.push_back({name, sha_512, iterations});
+  if (std::ranges::count(credentials, metadata::scram_sha_512, &client::ScramUser::mechanism) == 0)
+    credentials.push_back({name, metadata::scram_sha_512, iterations});
   for (std::size_t i = 0; !change.is_preview && i < credentials.size(); ++i) {
     CO_TRY(const auto result,
            co_await call.workspace.access_admin().set_password(credentials[i], password));

@@ -3,6 +3,7 @@
 #include <cairn/base/display.hpp>
 #include <cairn/base/required.hpp>
 #include <cairn/client/producer.hpp>
+#include <cairn/config/describe.hpp>
 #include <cairn/config/protected_topics.hpp>
 #include <cairn/protocol/messages/incremental_alter_configs.hpp>
 #include <cairn/survey/protection.hpp>
@@ -85,7 +86,6 @@ Reply create_topic(Call call) {
 }
 
 Reply configure_topic(Call call) {
-  constexpr std::int8_t set = 0, remove = 1;
   Change change{call.arguments.flag("preview"), "cairn topic alter"};
   protocol::IncrementalAlterConfigsRequest request{.validate_only = change.is_preview};
   auto& resource = request.resources.emplace_back();
@@ -94,8 +94,9 @@ Reply configure_topic(Call call) {
   const Arguments::Pairs configs = call.arguments.pairs("configs");
   if (configs.empty()) call.arguments.reject("configs must name at least one key");
   for (const auto& [key, value] : configs) {
+    const auto operation = value ? config::AlterOperation::set : config::AlterOperation::remove;
     resource.configs.push_back(
-        {.name = key, .config_operation = value ? set : remove, .value = value});
+        {.name = key, .config_operation = std::to_underlying(operation), .value = value});
     change.add_option(value ? "config" : "unset", value ? key + "=" + *value : key);
   }
   change.add_words({name});

@@ -2,6 +2,7 @@
 // Findings about the controller quorum, brokers, coordinators and open transactions.
 #include <algorithm>
 
+#include <cairn/base/internal_topics.hpp>
 #include <cairn/base/required.hpp>
 
 #include "examination.hpp"
@@ -192,7 +193,7 @@ void examine_coordinators(Examination& exam) {
     }
     const std::int64_t wanted =
         number_in(broker.settings, "offsets.topic.replication.factor").value_or(0);
-    if (wanted <= registered || facts.topic("__consumer_offsets") != nullptr ||
+    if (wanted <= registered || facts.topic(internal_topics::offsets_topic) != nullptr ||
         std::exchange(lacks_brokers, true))
       continue;
     exam.add({.code = Code::too_few_brokers_for_groups,
@@ -207,7 +208,7 @@ void examine_coordinators(Examination& exam) {
 void examine_transaction_topic(Examination& exam) {
   const Facts& facts = exam.facts;
   const std::int64_t registered = count_registered(facts);
-  if (facts.topic("__transaction_state") != nullptr ||
+  if (facts.topic(internal_topics::transactions_topic) != nullptr ||
       exam.has(Code::too_few_brokers_for_groups, {}))
     return;
   for (const ReportedEvent* event :

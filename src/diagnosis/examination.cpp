@@ -5,6 +5,7 @@
 
 #include <fmt/ranges.h>
 
+#include <cairn/base/internal_topics.hpp>
 #include <cairn/base/text.hpp>
 
 namespace cairn::diagnosis {
@@ -29,7 +30,7 @@ bool Examination::covers(const TopicPartition& partition) const {
   if (subject.kind == Subject::Kind::partition) return partition_subject(partition) == subject;
   if (subject.kind != Subject::Kind::group) return true;
   const GroupFacts* const group = facts.group(subject.name);
-  return partition.topic == "__consumer_offsets" ||
+  return partition.topic == internal_topics::offsets_topic ||
          (group != nullptr && group->offset(partition) != nullptr);
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/internal_topics.hpp>
 #include <cairn/config/remote_storage.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/metadata/rebuild.hpp>
@@ -23,13 +24,11 @@ constexpr std::int32_t epochs_ahead = 1000;
 /// A reused producer ID would make the new producer's records look like duplicates.
 constexpr std::int64_t producer_ids_ahead = 1'000'000'000;
 
-constexpr std::string_view offsets_topic = "__consumer_offsets";
-constexpr std::string_view transactions_topic = "__transaction_state";
-/// The default for these topics. The partition count determines which partition holds a group.
+/// The default for internal topics. The partition count determines which partition holds a group.
 constexpr std::int32_t internal_partitions = 50;
 
 bool is_internal(std::string_view topic) {
-  return topic == offsets_topic || topic == transactions_topic ||
+  return topic == internal_topics::offsets_topic || topic == internal_topics::transactions_topic ||
          topic == config::remote_metadata_topic;
 }
 
@@ -62,12 +61,12 @@ std::map<Key, LostTopic> lost_topics(const Image& image,
 
 /// The original settings are unknown, so these delete no records until the operator changes them.
 std::vector<std::pair<std::string_view, std::string>> safe_settings(std::string_view topic) {
-  if (topic == offsets_topic) {
+  if (topic == internal_topics::offsets_topic) {
     return {{"cleanup.policy", "compact"},
             {"compression.type", "producer"},
             {"segment.bytes", "104857600"}};
   }
-  if (topic == transactions_topic) {
+  if (topic == internal_topics::transactions_topic) {
     return {{"cleanup.policy", "compact"},
             {"compression.type", "uncompressed"},
             {"segment.bytes", "104857600"},
@@ -183,7 +182,7 @@ void review_retention(Image& image, const Image& left, const RebuildOptions& opt
     return;
   }
   for (const auto& [name, id] : left.topic_ids) {
-    if (is_internal(name) || name == "__share_group_state") continue;
+    if (is_internal(name) || name == internal_topics::shares_topic) continue;
     for (const auto& [key, value] : safe_settings(name))
       change(image, config_record({ResourceType::topic, name}, key, value));
   }

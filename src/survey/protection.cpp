@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/internal_topics.hpp>
+#include <cairn/config/describe.hpp>
 #include <cairn/config/protected_topics.hpp>
 #include <cairn/config/remote_storage.hpp>
 #include <cairn/protocol/messages/incremental_alter_configs.hpp>
@@ -26,14 +28,15 @@ Task<Result<std::vector<std::string>>> read_protected_topics(client::Admin& admi
 
 Task<Result<>> send_protection(client::Cluster& cluster, Protection change, std::string entries,
                                client::Admin::Effect effect) {
-  constexpr std::int8_t append = 2, subtract = 3;
+  const config::AlterOperation operation =
+      change == Protection::add ? config::AlterOperation::append : config::AlterOperation::subtract;
   protocol::IncrementalAlterConfigsRequest request;
   request.validate_only = effect == client::Admin::Effect::validate_only;
   request.resources.push_back(
       {.resource_type = static_cast<std::int8_t>(client::ResourceKind::broker),
        .resource_name = "",
        .configs = {{.name = std::string(config::protected_topics_key),
-                    .config_operation = change == Protection::add ? append : subtract,
+                    .config_operation = std::to_underlying(operation),
                     .value = std::move(entries)}}});
   CO_TRY(const auto response,
          co_await cluster.call_any(std::move(request), cluster.api_deadline()));
@@ -104,15 +107,15 @@ Task<Result<std::vector<std::string>>> change_protection(client::Admin& admin, P
 }
 
 std::string_view lost_with(std::string_view topic) {
-  if (topic == "__consumer_offsets") {
+  if (topic == internal_topics::offsets_topic) {
     return "the state of all groups, with their committed offsets: consumers restart from "
            "auto.offset.reset, and skip or repeat records";
   }
-  if (topic == "__transaction_state") {
+  if (topic == internal_topics::transactions_topic) {
     return "the state of all transactions: open ones cannot be committed, and replaced producers "
            "are no longer fenced";
   }
-  if (topic == "__share_group_state") {
+  if (topic == internal_topics::shares_topic) {
     return "the acknowledgements of all share groups: their consumers skip or repeat records";
   }
   if (topic == config::remote_metadata_topic) {

@@ -12,6 +12,7 @@
 
 #include <cairn/base/bytes.hpp>
 #include <cairn/base/ids.hpp>
+#include <cairn/base/internal_topics.hpp>
 
 namespace cairn::backup {
 
@@ -212,8 +213,8 @@ void apply_changes(const Changes& changes, State& state);
 /// Beyond a bound, the oldest row of that kind is removed, and counted in the next one.
 void add_loss(CopyId copy, Loss loss, Rows<CopyId, Loss>& losses);
 
-inline constexpr std::string_view offsets_topic = "__consumer_offsets";
-inline constexpr std::string_view transactions_topic = "__transaction_state";
-inline constexpr std::string_view shares_topic = "__share_group_state";
+using internal_topics::offsets_topic;
+using internal_topics::shares_topic;
+using internal_topics::transactions_topic;
 
 }  // namespace cairn::backup

@@ -2,6 +2,7 @@
 // cairn group list|describe|delete; reset has a file of its own.
 #include <fmt/format.h>
 
+#include <cairn/base/internal_topics.hpp>
 #include <cairn/client/admin.hpp>
 #include <cairn/diagnosis/lag.hpp>
 #include <cairn/survey/listings.hpp>
@@ -48,7 +49,7 @@ std::optional<std::int64_t> total_lag(const diagnosis::Facts& facts,
 /// No broker lists the groups of an offline partition. Without Describe on its topic, that is not
 /// visible.
 Task<Result<>> check_coordinators(Admin& admin) {
-  const std::vector<std::string> names = {"__consumer_offsets"};
+  const std::vector<std::string> names = {std::string(internal_topics::offsets_topic)};
   CO_TRY(const auto topics, co_await admin.describe_topics(names));
   const auto offline =
       std::ranges::count(topics.front().partitions, no_broker, &client::PartitionMetadata::leader);

@@ -6,6 +6,7 @@
 
 #include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
+#include <cairn/config/describe.hpp>
 #include <cairn/config/settings.hpp>
 #include <cairn/protocol/messages/list_config_resources.hpp>
 
@@ -178,7 +179,8 @@ Task<Result<>> describe_entity(Admin& admin, const Entity& entity, std::string n
     co_return Result<>{};
   }
   if (!entries) co_return invalid(exception_text(entries.error().code));
-  constexpr std::int8_t of_all_brokers = 3;
+  constexpr std::int8_t of_all_brokers =
+      std::to_underlying(config::ConfigSource::dynamic_default_broker);
   const bool is_default = entity.kind == ResourceKind::broker && name.empty();
   const std::int8_t wanted = is_default ? of_all_brokers : entity.own_source;
   std::ranges::sort(*entries, {}, &client::ConfigEntry::name);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/internal_topics.hpp>
 #include <cairn/log/aborted_transactions.hpp>
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/index.hpp>
@@ -39,10 +40,13 @@ std::string directory_name_of(const std::string& path) {
 RecordKind kind_of(const DumpArguments& arguments, const std::string& path) {
   if (arguments.decode != "auto") return *parse_record_kind(arguments.decode);
   const auto directory = directory_name_of(path);
-  if (directory.starts_with("__consumer_offsets-")) return RecordKind::group;
-  if (directory.starts_with("__transaction_state-")) return RecordKind::transaction;
-  if (directory.starts_with("__share_group_state-")) return RecordKind::share;
-  if (directory.starts_with("__cluster_metadata-")) return RecordKind::metadata;
+  const auto is_of = [&](std::string_view topic) {
+    return directory.starts_with(fmt::format("{}-", topic));
+  };
+  if (is_of(internal_topics::offsets_topic)) return RecordKind::group;
+  if (is_of(internal_topics::transactions_topic)) return RecordKind::transaction;
+  if (is_of(internal_topics::shares_topic)) return RecordKind::share;
+  if (is_of(internal_topics::metadata_topic)) return RecordKind::metadata;
   return file_name_of(path).ends_with(".checkpoint") ? RecordKind::metadata : RecordKind::plain;
 }
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/config/describe.hpp>
 #include <cairn/config/protected_topics.hpp>
 #include <cairn/survey/protection.hpp>
 
@@ -174,10 +175,10 @@ Task<int> describe_whole(const Globals& globals, Admin& admin, const DescribeArg
   for (const auto& topic : *topics) {
     auto configs = co_await admin.describe_configs(client::ResourceKind::topic, topic.name);
     std::vector<client::ConfigEntry> own;
-    constexpr std::int8_t set_on_topic = 1;
     if (configs) {
       for (auto& entry : *configs) {
-        if (entry.source == set_on_topic) own.push_back(std::move(entry));
+        if (config::ConfigSource(entry.source) == config::ConfigSource::dynamic_topic)
+          own.push_back(std::move(entry));
       }
     } else if (configs.error().code == ErrorCode::topic_authorization_failed) {
       warn_of_unknown_figures(

@@ -2,6 +2,7 @@
 // Admin: configuration and offsets. The cluster is in admin_cluster.cpp, topics are in
 // admin_topics.cpp, groups in admin_groups.cpp.
 #include <cairn/client/admin.hpp>
+#include <cairn/config/describe.hpp>
 #include <cairn/protocol/messages/describe_configs.hpp>
 #include <cairn/protocol/messages/incremental_alter_configs.hpp>
 
@@ -93,8 +94,7 @@ Admin::describe_topic_configs(std::vector<std::string> topics, std::vector<std::
 
 runtime::Task<Result<Answered>> Admin::alter_configs(ResourceKind kind, std::string name,
                                                      Configs changes) {
-  constexpr std::int8_t set = 0;
-  constexpr std::int8_t remove = 1;
+  using config::AlterOperation;
   protocol::IncrementalAlterConfigsRequest request;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = static_cast<std::int8_t>(kind);
@@ -102,7 +102,8 @@ runtime::Task<Result<Answered>> Admin::alter_configs(ResourceKind kind, std::str
   for (const auto& [key, value] : changes) {
     auto& config = resource.configs.emplace_back();
     config.name = key;
-    config.config_operation = value ? set : remove;
+    config.config_operation =
+        std::to_underlying(value ? AlterOperation::set : AlterOperation::remove);
     config.value = value;
   }
   CO_TRY(const auto response, co_await state_->ask_about(kind, name, std::move(request)));

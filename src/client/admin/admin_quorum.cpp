@@ -2,6 +2,7 @@
 // Admin: the controllers' quorum, its voters, and the features of the cluster.
 #include <algorithm>
 
+#include <cairn/base/internal_topics.hpp>
 #include <cairn/base/version.hpp>
 #include <cairn/protocol/messages/add_raft_voter.hpp>
 #include <cairn/protocol/messages/api_versions.hpp>
@@ -80,7 +81,7 @@ runtime::Task<Result<QuorumDescription>> Admin::describe_quorum() {
 runtime::Task<Result<QuorumDescription>> Admin::describe_quorum_as_known() {
   protocol::DescribeQuorumRequest request;
   auto& topic = request.topics.emplace_back();
-  topic.topic_name = "__cluster_metadata";
+  topic.topic_name = internal_topics::metadata_topic;
   topic.partitions.emplace_back().partition_index = 0;
   const Instant deadline = state_->cluster.api_deadline();
   Backoff backoff(state_->cluster.options());

@@ -2,6 +2,7 @@
 // Admin: transactional IDs, and the producer state of partitions.
 #include <algorithm>
 
+#include <cairn/base/internal_topics.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/client/undecided_offsets.hpp>
 #include <cairn/protocol/commit_epoch_tag.hpp>
@@ -23,8 +24,6 @@ using protocol::DescribeProducersRequest;
 using protocol::ListTransactionsRequest;
 using protocol::ListTransactionsResponse;
 using runtime::Task;
-
-constexpr const char* state_topic = "__transaction_state";
 
 /// Requires a request version that supports the filter, because an older one would ignore it.
 Task<Result<ListTransactionsResponse>> list_transactions_once(Cluster& cluster, BrokerId broker,
@@ -127,9 +126,10 @@ TransactionDescription to_description(
 Task<Result<TransactionListings>> Admin::list_transactions(TransactionFilter filter) {
   auto& cluster = state_->cluster;
   const Instant deadline = cluster.api_deadline();
+  const std::vector<std::string> state_topic(1, std::string(internal_topics::transactions_topic));
   for (Backoff backoff(cluster.options());;) {
     CO_TRY(co_await cluster.refresh(deadline));
-    CO_TRY(const auto before, co_await describe_topics({state_topic}));
+    CO_TRY(const auto before, co_await describe_topics(state_topic));
     TransactionListings out;
     std::vector<Task<>> queries;
     for (const auto& [id, node] : cluster.metadata().brokers()) {
@@ -139,7 +139,7 @@ Task<Result<TransactionListings>> Admin::list_transactions(TransactionFilter fil
     for (const auto& [broker, error] : out.untold) {  // a permanent error fails the whole call
       if (!passes(error.code)) co_return std::unexpected(error);
     }
-    CO_TRY(const auto after, co_await describe_topics({state_topic}));
+    CO_TRY(const auto after, co_await describe_topics(state_topic));
     // A partition that has moved between two responses is in neither of them.
     if (out.untold.empty() && !has_same_leaders(before.front(), after.front())) {
       if (co_await cluster.pause(backoff, deadline)) continue;
