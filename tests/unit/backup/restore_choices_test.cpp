@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a restore says when the point lacks a topic or records, and which deletions a point keeps.
 #include <cairn/backup/restore_plan.hpp>
+#include <cairn/config/option.hpp>
 
 #include "backup_stage.hpp"
 
@@ -65,6 +66,27 @@ TEST_F(RestoreChoices, leave_out_the_settings_that_are_a_clusters_state) {
   for (const char* key : {"cairn.import", "cairn.remote.storage.claim", "cairn.balancer.requested",
                           "cairn.balancer.drain", "cairn.scram.initial.users.created"})
     EXPECT_FALSE(is_portable_setting(key)) << key;
+}
+
+/// Fails for a new dynamic key of Cairn's, until it is listed here or in is_portable_setting.
+TEST_F(RestoreChoices, restore_only_those_keys_of_cairn_that_are_an_operators_choice) {
+  std::vector<std::string_view> restored;
+  for (const config::Scope scope :
+       {config::Scope::broker, config::Scope::topic, config::Scope::group}) {
+    for (const config::Option& option : config::options(scope)) {
+      const bool is_dynamic =
+          scope != config::Scope::broker || option.update != config::UpdateMode::read_only;
+      if (is_dynamic && option.name.starts_with("cairn.") && is_portable_setting(option.name))
+        restored.push_back(option.name);
+    }
+  }
+  EXPECT_THAT(restored,
+              testing::UnorderedElementsAre(
+                  "cairn.balancer.enable", "cairn.balancer.excluded.topics",
+                  "cairn.balancer.max.bytes.per.second", "cairn.balancer.max.disk.percent",
+                  "cairn.balancer.min.bytes.per.second", "cairn.balancer.repair.delay.ms",
+                  "cairn.balancer.settle.ms", "cairn.log.scrub.bytes.per.second",
+                  "cairn.log.scrub.interval.ms", "cairn.protected.topics"));
 }
 
 TEST_F(RestoreChoices, lose_the_oldest_deletion_first_if_there_are_too_many) {
