@@ -114,9 +114,10 @@ def test_offset_delete_keeps_the_offsets_of_denied_topics_and_groups(admin, alic
     assert [topic for topic, _ in fetch_offsets(admin, "deleted", None)[0]] == ["own", "secret"]
 
 
-def test_leave_group_needs_the_group(admin, alice):
+def test_a_heartbeat_and_leave_group_need_the_group(admin, alice):
     for name, code in (("left", GROUP_DENIED), ("own-left", UNKNOWN_MEMBER)):
         ready_group(admin, name)
+        assert alice.call(wire.HEARTBEAT, 0, string(name) + (1).to_bytes(4, "big") + string("member")).number("h") == code
         assert alice.call(wire.LEAVE_GROUP, 0, string(name) + string("member")).number("h") == code
 
 

@@ -47,6 +47,38 @@ TEST(OlderMetadata, does_not_make_a_log_with_later_epochs_lead_and_asks_for_anot
   EXPECT_TRUE(event->detail.contains("epoch 0") && event->detail.contains("epoch 1"));
 }
 
+TEST(OlderMetadata, removes_records_of_later_epochs_only_if_a_majority_is_in_sync_without_them) {
+  ReportedLogs controller;
+  TableStage node(3);
+  node.create_topic("topic", {1, 2, 3});
+  const metadata::Image backup = node.metadata().image;
+  node.start();
+  ASSERT_EQ(node.append("topic"), 0);
+  for (int i = 0; i < 2; ++i) node.elect_again("topic");
+  node.apply();
+  ASSERT_EQ(node.append("topic"), 2);
+  node.stop();
+  node.metadata().image = backup;
+  node.elect_again("topic", 2);
+  const auto set_isr = [&](std::vector<std::int32_t> isr) {
+    protocol::PartitionChangeRecord change;
+    change.topic_id = node.id_of("topic");
+    change.partition_id = 0;
+    change.isr = std::move(isr);
+    node.metadata().apply_all({{std::move(change), 0}});
+  };
+  set_isr({2});
+  node.connect(controller);
+  node.start();
+  node.stage().world().run_for(5s);
+  EXPECT_EQ(node.find("topic")->log().log_end(), Offset(4));
+  set_isr({2, 3});
+  node.apply();
+  node.stage().world().run_for(5s);
+  EXPECT_EQ(node.find("topic")->log().log_end(), Offset(2));
+  EXPECT_FALSE(node.find("topic")->is_ahead_of_metadata());
+}
+
 TEST(StoppedTable, keeps_the_cleaner_from_removing_tombstones_that_a_replica_may_need) {
   TableStage node;
   node.create_topic("topic");

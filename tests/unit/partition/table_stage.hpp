@@ -13,6 +13,7 @@ namespace cairn::partition::testing {
 
 class TableStage {
  public:
+  explicit TableStage(int brokers = 2) : metadata_(brokers) {}
   ~TableStage() {
     if (table_) stop();
   }
@@ -91,7 +92,7 @@ class TableStage {
     co_return co_await to->append({.batches = batch});
   }
 
-  metadata::testing::Cluster metadata_{2};
+  metadata::testing::Cluster metadata_;
   storage::testing::Directories directories_;
   std::unique_ptr<PartitionTable> table_;
   ControllerChannel* controller_ = nullptr;

@@ -113,5 +113,15 @@ TEST(ShareSessions, are_bounded_and_end_with_the_connection_that_opened_them_S3_
   EXPECT_EQ(code_of(sessions.advance(key, 1, {}, {})), ErrorCode::share_session_not_found);
 }
 
+TEST(CoordinatorKey, needs_a_group_a_topic_id_and_a_partition) {
+  const std::string id = Uuid{1, 2}.text();
+  EXPECT_TRUE(is_coordinator_key(coordinator_key({"a:group", {1, 2}, 3})));
+  for (const std::string& invalid :
+       {std::string("group"), std::string(":3"), id + ":3", ":" + id + ":3", "group:" + id + ":x",
+        "group:" + id + ":4294967296", std::string("group:orders:3")}) {
+    EXPECT_FALSE(is_coordinator_key(invalid)) << invalid;
+  }
+}
+
 }  // namespace state_machine_test
 }  // namespace cairn::share
