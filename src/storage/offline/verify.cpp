@@ -236,10 +236,20 @@ void PartitionCheck::check_start() {
 }
 
 runtime::Task<> PartitionCheck::read_segment_list() {
-  const auto content = co_await runtime::read_file(environment.disk, path(log::segment_list_name));
-  const auto list = content ? log::decode_segment_list(*content) : std::nullopt;
+  const std::string_view name = log::segment_list_name;
+  if (!names.contains(std::string(name))) co_return;
+  const auto content = co_await runtime::read_file(environment.disk, path(name));
+  if (!content) {
+    say(name, Severity::damage, content.error().why);
+    co_return;
+  }
+  const auto list = log::decode_segment_list(*content);
+  if (!list) {  // the file is not flushed, so a power loss explains this
+    say(name, Severity::note, "is invalid: a lost segment cannot be told from compaction");
+    co_return;
+  }
   closed.clean_point = checkpointed.clean_point;
-  if (list && log::is_current(*list, closed)) listed = *list;
+  if (log::is_current(*list, closed)) listed = *list;
 }
 
 /// A gap is compaction's, unless the log was never compacted or its list had records there. So is

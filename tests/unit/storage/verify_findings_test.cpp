@@ -86,6 +86,17 @@ TEST_F(VerifyFindings, a_gap_of_a_compacted_log_is_a_loss_only_if_its_list_had_r
   EXPECT_THAT(found(Severity::damage), IsEmpty()) << "another cleaner has run since";
 }
 
+TEST_F(VerifyFindings, a_segment_list_that_cannot_be_used_is_reported) {
+  const std::string list = damaged::folder + "/cairn-segments";
+  damaged::overwrite(stage, list, to_bytes("garbage"));
+  EXPECT_THAT(found(Severity::damage), IsEmpty());
+  EXPECT_THAT(found(Severity::note), ElementsAre(HasSubstr("a lost segment cannot be told")));
+  stage.machine().faults().fails = [list](std::string_view operation, const std::string& path) {
+    return operation == "read" && path == list;
+  };
+  EXPECT_THAT(found(Severity::damage), ElementsAre("the simulated disk failed"));
+}
+
 TEST_F(VerifyFindings, missing_leader_epochs_are_reported_as_no_loss_of_records) {
   stage.machine().damage(damaged::folder + "/leader-epoch-checkpoint", std::nullopt);
   const auto report = stage.run(verify_partition(stage.environment(), damaged::folder)).value();
