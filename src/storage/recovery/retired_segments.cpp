@@ -36,10 +36,25 @@ Offset first_remaining_base(const FileNames& names) {
   return no_offset;
 }
 
+/// Frees the space of the .deleted segments below `first_base`, but leaves their names for the next
+/// start. They are erased from `names`, so that this start does not remove them.
+runtime::Task<Result<>> keep_retired_names(runtime::Disk& disk, const LogFiles& files,
+                                           const std::set<Offset>& retired, Offset first_base,
+                                           FileNames& names) {
+  for (const Offset base : retired) {
+    if (base >= first_base) break;
+    const std::string name = log::file_name(base, log::FileKind::segment, log::FileState::deleted);
+    if (names.erase(name) == 0) continue;
+    CO_TRY(const auto file, co_await disk.open(files.path(name), runtime::OpenMode::write));
+    CO_TRY(co_await file->truncate(0));
+  }
+  co_return Result<>();
+}
+
 /// On a full disk, retention renames the segments without saving the leader epochs.
 runtime::Task<Result<>> trim_retired_epochs(runtime::Disk& disk, const OpenLog& request,
                                             const LogFiles& files, const std::set<Offset>& retired,
-                                            const FileNames& names) {
+                                            FileNames& names) {
   const Offset first_base = first_remaining_base(names);
   if (retired.empty() || *retired.begin() >= first_base) co_return Result<>();
   CO_TRY(auto epochs, co_await read_epoch_checkpoint(disk, files, names));
@@ -56,7 +71,8 @@ runtime::Task<Result<>> trim_retired_epochs(runtime::Disk& disk, const OpenLog& 
   std::string name = files.path(log::file_names::leader_epochs);
   Bytes content = log::encode_epoch_checkpoint(epochs->entries());
   const Result<> saved = co_await runtime::replace_file(disk, std::move(name), std::move(content));
-  co_return saved || runtime::is_no_space(saved.error()) ? Result<>() : saved;
+  if (saved || !runtime::is_no_space(saved.error())) co_return saved;
+  co_return co_await keep_retired_names(disk, files, retired, first_base, names);
 }
 
 }  // namespace

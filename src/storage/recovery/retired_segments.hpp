@@ -14,7 +14,8 @@
 namespace cairn::storage {
 
 /// Call before the .deleted segments at the offsets `retired` are removed. Removes the indexes that
-/// they have left, and the leader epochs that only they explain.
+/// they have left, and the leader epochs that only they explain. If a full disk refuses the epochs,
+/// the segments stay as empty files.
 runtime::Task<Result<>> settle_retired_segments(runtime::Disk& disk, const OpenLog& request,
                                                 const LogFiles& files,
                                                 const std::set<Offset>& retired, FileNames& names);

@@ -142,6 +142,27 @@ TEST_F(LostSegment, is_not_reported_by_any_start_after_retention_on_a_full_disk)
   }
 }
 
+TEST_F(LostSegment, is_not_reported_after_a_start_that_could_not_save_the_epochs_either) {
+  fill_beyond_retention();
+  const std::string epochs = "/data/topic-0/leader-epoch-checkpoint";
+  world::CallFault fault = world::CallFault::no_space;
+  stage.machine().faults().intercepts = [&](std::string_view operation, const std::string& path) {
+    return operation == "write" && path.starts_with(epochs) ? fault : world::CallFault::none;
+  };
+  ASSERT_EQ(stage.run(log().delete_old_segments()).value(), 1U);
+  fault = world::CallFault::io_error;
+  stage.kill();
+  stage.boot();
+  ASSERT_FALSE(stage.open());
+  for (const auto next : {world::CallFault::no_space, world::CallFault::none}) {
+    fault = next;
+    restart();
+    EXPECT_FALSE(log().damage().first_corrupt());
+    EXPECT_EQ(served(), batches(4, 12));
+    EXPECT_EQ(stage.exists("00000000000000000000.log.deleted"), next != world::CallFault::none);
+  }
+}
+
 TEST_F(LostSegment, at_the_start_is_not_explained_by_an_earlier_retention) {
   fill_beyond_retention();
   ASSERT_EQ(stage.run(log().delete_old_segments()).value(), 1U);

@@ -76,6 +76,26 @@ TEST(RestartCrash, a_log_start_that_has_overruled_its_checkpoint_survives_anothe
   }
 }
 
+TEST(RestartCrash, a_corrected_log_start_that_cannot_be_saved_is_served_only_on_a_full_disk) {
+  const std::string checkpoint = "/a/log-start-offset-checkpoint";
+  for (const auto fault : {world::CallFault::no_space, world::CallFault::io_error}) {
+    Directories node;
+    ASSERT_TRUE(node.stage.run(committed_log(node)->advance_log_start(Offset(12))));
+    node.kill();
+    node.stage.machine().damage(checkpoint, to_bytes("garbage"));
+    node.stage.machine().faults().intercepts = [&](std::string_view call, const std::string& path) {
+      return call == "write" && path.starts_with(checkpoint) ? fault : world::CallFault::none;
+    };
+    ASSERT_TRUE(node.start());
+    EXPECT_EQ(node->find(key) != nullptr, fault == world::CallFault::no_space);
+    node.kill();
+    node.stage.machine().faults() = {};
+    ASSERT_TRUE(node.start());
+    EXPECT_EQ(node->find(key)->log_start(), Offset(12));
+    EXPECT_FALSE(node->find(key)->damage().loss());
+  }
+}
+
 TEST(RestartCrash, a_later_checkpoint_reveals_a_loss_again) {
   Directories node;
   committed_log(node);
