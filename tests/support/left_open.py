@@ -48,10 +48,10 @@ class Producer:
         code, = repeat(request)
         assert code == 0, code
 
-    def write(self, id_, owner, topic, partition, values, age_ms=0):
+    def write(self, id_, owner, topic, partition, values, age_ms=0, keys=None):
         """The offset of the first value. The batch's timestamp is `age_ms` in the past."""
         first = int(time.time() * 1000) - age_ms
-        batch = record_batch(values, first, (*owner, 0), TRANSACTIONAL)
+        batch = record_batch(values, first, (*owner, 0), TRANSACTIONAL, keys)
         body = string(id_) + self.client.produce_body(topic, partition, batch)[2:]
         code, offset = self.client.produce_answer(self.client.call(PRODUCE, 3, body))
         assert code == 0, code

@@ -141,6 +141,53 @@ def test_the_last_release_returns_node_by_node(cluster, cli):
     assert len(old("consume", "t", "--exit").splitlines()) == written
 
 
+def abort_and_commit(node, cli, topic, keys):
+    """For each key, an aborted value and then a committed one, which is the key itself."""
+    producer = Producer(node.bootstrap)
+    for key in keys:
+        owner = producer.own("writer")
+        producer.add("writer", owner, topic, 0)
+        producer.write("writer", owner, topic, 0, [b"aborted"], keys=[key.encode()])
+        cli("produce", topic, "--transactional-id", "writer", "-k", key, stdin=f"{key}\n")
+
+
+def test_what_the_last_release_deletes_after_a_rollback_is_no_loss(cluster, node, cli):
+    """The release does not update today's lists of segments and of transaction indexes, so they are outdated at the next upgrade."""
+    def committed(topic):
+        return cli("consume", topic, "--exit", "--isolation", "committed").split()
+
+    def segments(topic):
+        return sorted((node.directory / f"data/{topic}-0").glob("*.log"))
+
+    node.settings |= {"log.cleaner.backoff.ms": 100, "log.retention.check.interval.ms": 100, "log.segment.delete.delay.ms": 0}
+    cluster.start()
+    small = ("-c", "segment.index.bytes=24", "-c", "index.interval.bytes=1")
+    cli("topic", "create", "compacted", "-c", "cleanup.policy=compact", "-c", "min.compaction.lag.ms=3600000", *small)
+    cli("topic", "create", "trimmed", *small)
+    keys = [f"key-{number:02}" for number in range(12)]
+    for topic in ("compacted", "trimmed"):
+        abort_and_commit(node, cli, topic, keys[:8])
+    node.stop()
+    before = {topic: segments(topic) for topic in ("compacted", "trimmed")}
+    assert all((files[0].parent / "cairn-txnindex-sums").exists() for files in before.values())
+
+    old = start_release(cluster, RELEASES[-1])
+    for topic in ("compacted", "trimmed"):
+        abort_and_commit(node, old, topic, keys[8:])
+    old("config", "set", "topic", "compacted", "min.compaction.lag.ms=0", "segment.index.bytes=1048576")
+    old("topic", "trim", "trimmed", "--before", 16, "--yes")  # each key takes four offsets
+    wait_until(lambda: not before["compacted"][1].exists(), "a merge of the first segments")
+    wait_until(lambda: not before["trimmed"][0].exists(), "the deletion of the first segment")
+
+    for stop in (Cairn.stop, Cairn.kill):
+        upgrade(node, stop)
+        assert (committed("compacted"), committed("trimmed")) == (keys, keys[4:])
+        assert " ERROR " not in node.log_tail(10_000)
+        assert not [file for file in (node.directory / "data").glob("*/*") if file.suffix in (".loss", ".missing")]
+    node.stop()
+    cli("log", "verify", node.directory / "data")
+
+
 def running_nodes(folder):
     return [file for file in folder.glob("*/pid") if pathlib.Path(f"/proc/{int(file.read_text())}/exe").exists()]
 
