@@ -48,6 +48,14 @@ Task<> DiskReporter::run() {
   }
 }
 
+bool DiskReporter::may_miss_elections() const {
+  return metadata_disk_.latency >= log::slow_flush_floor || core_.log.waits_for_room();
+}
+
+bool DiskReporter::is_metadata_blocked() const {
+  return is_metadata_disk_unresponsive() || core_.log.waits_for_room();
+}
+
 /// A fault is reported again and again, because replicas that can take over come and go.
 bool DiskReporter::has_work() const {
   const metadata::Broker* own = core_.committed()->broker(core_.config.node_id);
@@ -82,17 +90,17 @@ Task<> DiskReporter::check_withdrawal() {
   }
   const bool behind = co_await is_behind();
   const Instant now = core_.now();
-  const bool is_stalled = metadata::has_stalled_disk(conditions_);
+  const bool is_stalled = metadata::has_stalled_disk(conditions_) || core_.log.waits_for_room();
   behind_since_ = behind && is_stalled ? std::optional(behind_since_.value_or(now)) : std::nullopt;
   if (withdrawn_) {
     if (is_stalled || behind) co_return;
     logging::info("this broker has current metadata again, and accepts client connections");
   } else {
     if (!behind_since_) co_return;
-    if (!is_metadata_disk_unresponsive() && now < *behind_since_ + time_to_apply_moves) co_return;
+    if (!is_metadata_blocked() && now < *behind_since_ + time_to_apply_moves) co_return;
     logging::warn(
-        "a stalled disk keeps this broker from applying metadata changes: it is fenced, and closes "
-        "client connections until the disk responds");
+        "a stalled or full disk keeps this broker from applying metadata changes: it is fenced, "
+        "and closes client connections until the disk accepts writes");
   }
   withdrawn_ = !withdrawn_;
   core_.broker.wake();
@@ -103,8 +111,10 @@ Task<bool> DiskReporter::is_behind() {
   for (const BrokerId id : possible_controllers()) {
     const auto response = co_await call(id, core_.broker.heartbeat());
     if (!response) continue;
-    co_return !response->is_caught_up || (response->is_fenced && is_metadata_disk_unresponsive());
+    co_return !response->is_caught_up || (response->is_fenced && is_metadata_blocked());
   }
+  // No other broker can take over from an active controller without space, and reads still work.
+  if (core_.log.waits_for_room()) co_return false;
   co_return core_.active() && !core_.disk_decisions.moves().has_applied_moves(
                                   core_.config.node_id, core_.publisher.applied());
 }

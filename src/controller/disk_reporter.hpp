@@ -5,6 +5,8 @@
 //
 //   serving --a disk is stalled, and the resulting moves are not applied--> withdrawn
 //   withdrawn --no disk is stalled, and the moves are applied--> serving
+//
+// A metadata log that waits for free space counts as a stalled disk.
 #pragma once
 
 #include <optional>
@@ -30,7 +32,8 @@ class DiskReporter {
 
  private:
   /// The quorum driver handles no message while it waits for the disk.
-  bool may_miss_elections() const { return metadata_disk_.latency >= log::slow_flush_floor; }
+  bool may_miss_elections() const;
+  bool is_metadata_blocked() const;
   bool has_work() const;
   runtime::Task<> publish();
   runtime::Task<> check_withdrawal();

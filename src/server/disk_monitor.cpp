@@ -277,8 +277,8 @@ void DiskMonitor::follow_withdrawal() {
   const bool withdrawn = required(cluster_).is_withdrawn() && !MUTANT("D10");
   if (withdrawn && !withdrawn_) {
     logging::warn(
-        "closing all client connections, and new ones: a disk is stalled, and this broker cannot "
-        "apply the leadership changes");
+        "closing all client connections, and new ones: a disk is stalled or full, and this broker "
+        "cannot apply the leadership changes");
     for (const auto& listener : options_.clients) listener->suspend();
   } else if (!withdrawn && withdrawn_) {
     logging::info("accepting client connections again");

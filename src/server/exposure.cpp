@@ -329,7 +329,7 @@ Task<http::Readiness> Exposure::readiness() {
   if (disks_ != nullptr) of_disks = disk_readiness(disks_->statuses());
   if (!of_disks.ready) co_return of_disks;
   if (controller_ != nullptr && controller_->is_withdrawn())
-    co_return http::Readiness{.why = "the broker has withdrawn after a disk stalled"};
+    co_return http::Readiness{.why = "the broker has withdrawn after a disk stalled or filled"};
   std::optional<http::Readiness> of_shards = co_await data_shards_.check(timeout);
   if (!of_shards) {
     co_return http::Readiness{

@@ -64,6 +64,27 @@ class DiskHealthScene : public DiskScene {
     machine(id).set_hang(Hang::none);
     expect_return();
   }
+  /// The metadata log has used its reserve too.
+  void fill_completely(int id) {
+    machine(id).faults().stays_full = true;
+    machine(id).faults().intercepts = [](std::string_view call, const std::string& path) {
+      const bool is_refused = call == "write" && path.contains("__cluster_metadata");
+      return is_refused ? world::CallFault::no_space : world::CallFault::none;
+    };
+  }
+  void free_space(int id) {
+    machine(id).faults().stays_full = false;
+    machine(id).faults().intercepts = nullptr;
+  }
+  /// A client that stayed connected would get the same outdated leaders again and again.
+  void expect_failover_from_full_metadata_log(int id) {
+    connect_to(id);
+    fill_completely(id);
+    expect_relief(id, 7s);
+    EXPECT_TRUE(*is_closed_);
+    free_space(id);
+    expect_return();
+  }
   void set_all(Hang hang, Duration flush_delay = {}) {
     for (int id = 1; id <= cluster().size(); ++id) {
       machine(id).set_hang(hang);
@@ -127,6 +148,14 @@ TEST_F(BadDisk, that_is_full_leaves_the_isrs_and_returns) {
   expect_return();
 }
 
+TEST_F(BadDisk, that_has_no_room_for_metadata_stops_no_client) {
+  ASSERT_NO_FATAL_FAILURE(start(216));
+  expect_failover_from_full_metadata_log(other_broker());
+  expect_failover_from_full_metadata_log(active_controller());
+  ASSERT_NO_FATAL_FAILURE(start(217, roles_of(0, 1, 3)));
+  expect_failover_from_full_metadata_log(3);
+}
+
 TEST_F(BadDisk, that_hangs_does_not_affect_the_other_log_directory) {
   ASSERT_NO_FATAL_FAILURE(start_cluster(215, three, {{"log.dirs", "/data,/other"}}));
   Canary::Assignment assignment = canary_->spread();
@@ -179,6 +208,19 @@ TEST_F(NoBetterDisk, exists_if_all_hang_together) {
     set_all(Hang::flushes);
     cluster().run_for(7s);  // long enough to count as stalled; no broker session ends
   });
+}
+
+TEST_F(NoBetterDisk, exists_if_no_voter_has_room_for_metadata) {
+  for (const auto& [voters, brokers] : {std::pair(1, 0), std::pair(1, 2), std::pair(3, 0)}) {
+    const std::vector<Roles> roles = roles_of(voters, 0, brokers);
+    ASSERT_NO_FATAL_FAILURE(start(226, roles, roles.size()));
+    connect_to(1);
+    for (int id = 1; id <= voters; ++id) fill_completely(id);
+    cluster().run_for(30s);
+    EXPECT_FALSE(*is_closed_) << voters << " voters, " << brokers << " other brokers";
+    for (int id = 1; id <= voters; ++id) free_space(id);
+    expect_return();
+  }
 }
 
 TEST_F(NoBetterDisk, is_needed_for_a_short_spike) {
