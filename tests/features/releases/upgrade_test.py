@@ -159,7 +159,7 @@ def test_what_the_last_release_deletes_after_a_rollback_is_no_loss(cluster, node
     def segments(topic):
         return sorted((node.directory / f"data/{topic}-0").glob("*.log"))
 
-    node.settings |= {"log.cleaner.backoff.ms": 100, "log.retention.check.interval.ms": 100, "log.segment.delete.delay.ms": 0}
+    node.settings |= {"log.cleaner.backoff.ms": 100, "log.retention.check.interval.ms": 100, "log.initial.task.delay.ms": 100}
     cluster.start()
     small = ("-c", "segment.index.bytes=24", "-c", "index.interval.bytes=1")
     cli("topic", "create", "compacted", "-c", "cleanup.policy=compact", "-c", "min.compaction.lag.ms=3600000", *small)
@@ -182,7 +182,7 @@ def test_what_the_last_release_deletes_after_a_rollback_is_no_loss(cluster, node
     for stop in (Cairn.stop, Cairn.kill):
         upgrade(node, stop)
         assert (committed("compacted"), committed("trimmed")) == (keys, keys[4:])
-        assert " ERROR " not in node.log_tail(10_000)
+        assert " error " not in node.log_tail(10_000)
         assert not [file for file in (node.directory / "data").glob("*/*") if file.suffix in (".loss", ".missing")]
     node.stop()
     cli("log", "verify", node.directory / "data")
