@@ -111,6 +111,7 @@ class OperatorRun {
   /// keep the brokers from writing metadata.
   bool recover() {
     if (!await("I29", 1min, [this] { return unsettled(); })) return false;
+    cluster_.run_for(1s);  // a paused node still has requests of the operator that timed out
     if (!await("I54", 1min, [this] { return watch_.remaining_upkeep(); })) return false;
     bool is_done = clients_.configure("", {{"log.retention.ms", ""},
                                            {"log.retention.bytes", ""},
