@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -429,9 +430,12 @@ Result<> check_additions(const RestoreRequest& request, const RestorePlan& plan,
 }
 
 bool is_portable_setting(std::string_view key) {
-  return key != config::import_key && !key.contains(".throttled.") &&
-         !key.starts_with("cairn.remote.storage.") && key != "cairn.balancer.requested" &&
-         key != "cairn.balancer.drain" && key != "cairn.scram.initial.users.created";
+  return std::ranges::none_of(
+      std::array{config::Scope::broker, config::Scope::topic, config::Scope::group},
+      [key](config::Scope scope) {
+        const config::Option* option = config::find(scope, key);
+        return option != nullptr && option->subject == config::Subject::cluster_state;
+      });
 }
 
 }  // namespace cairn::backup

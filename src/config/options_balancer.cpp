@@ -19,7 +19,8 @@ std::span<const Option> balancer() {
        honoured,
        "",
        "Brokers (ID) and log directories (ID:PATH) that are cordoned and emptied; set by `cairn "
-       "cluster decommission`."},
+       "cluster decommission`.",
+       Subject::cluster_state},
       {"cairn.balancer.enable", Type::string, "auto", one_of("auto|true|false"), cluster_wide,
        internal, honoured, "",
        "Whether the balancer moves replicas and leaders; auto: only in a cluster that was created "
@@ -44,7 +45,8 @@ std::span<const Option> balancer() {
        "rebuilt elsewhere."},
       {"cairn.balancer.requested", Type::string, "", any, cluster_wide, internal, honoured, "",
        "Each new value makes the balancer even out the cluster once; set by `cairn cluster balance "
-       "--run`."},
+       "--run`.",
+       Subject::cluster_state},
       {"cairn.balancer.settle.ms", Type::int64, "20000", at_least(0), cluster_wide, internal,
        honoured, "",
        "Time for which a broker must have run before it receives leaders or its share of the "

@@ -92,7 +92,8 @@ std::span<const Option> network() {
       {"follower.replication.throttled.rate", Type::int64, "9223372036854775807", at_least(0),
        cluster_wide, internal, honoured, "",
        "Maximum rate at which this broker fetches throttled replicas as a follower, in bytes per "
-       "second."},
+       "second.",
+       Subject::cluster_state},
       {"kafka.metrics.polling.interval.secs", Type::int32, "10", at_least(1), read_only, listed,
        none, "", "How often metrics reporters are polled."},
       {"kafka.metrics.reporters", Type::list, "", list_of("", list_no_duplicates), read_only,
@@ -100,7 +101,8 @@ std::span<const Option> network() {
       {"leader.replication.throttled.rate", Type::int64, "9223372036854775807", at_least(0),
        cluster_wide, internal, honoured, "",
        "Maximum rate at which this broker sends throttled replicas as a leader, in bytes per "
-       "second."},
+       "second.",
+       Subject::cluster_state},
       {"max.connection.creation.rate", Type::int32, "2147483647", at_least(0), cluster_wide, listed,
        honoured, "",
        "Maximum number of new connections per second, measured over quota.window.num windows; "

@@ -30,7 +30,8 @@ std::span<const Option> security() {
       {"cairn.scram.initial.users.created", Type::list, "", list_of("", list_plain), cluster_wide,
        internal, honoured, "",
        "Initial users that already exist or were deleted, and are never created again; maintained "
-       "by the nodes."},
+       "by the nodes.",
+       Subject::cluster_state},
       {"cairn.scram.node.logins", Type::password, nullptr, any, read_only, internal, honoured, "",
        "JAAS entry whose user_NAME options are additional SCRAM credentials for nodes, used for "
        "credential rotation."},

@@ -68,6 +68,10 @@ struct Check {
 /// Sets of a key's properties: visible or internal (not listed by DescribeConfigs).
 enum class Visibility : std::uint8_t { listed, internal };
 
+/// What a key's value records. The state of a cluster, such as a throttle for its reassignments,
+/// has no meaning in another cluster, so a backup does not restore it.
+enum class Subject : std::uint8_t { operator_choice, cluster_state };
+
 struct Option {
   std::string_view name;
   Type type;
@@ -82,6 +86,7 @@ struct Option {
   std::string_view synonyms;
   /// One line, for people.
   std::string_view doc;
+  Subject subject = Subject::operator_choice;
 
   bool sensitive() const { return type == Type::password; }
 };

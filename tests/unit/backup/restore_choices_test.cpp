@@ -63,12 +63,15 @@ TEST_F(RestoreChoices, report_a_partial_point_and_a_backup_of_some_topics) {
 }
 
 TEST_F(RestoreChoices, leave_out_the_settings_that_are_a_clusters_state) {
-  for (const char* key : {"cairn.import", "cairn.remote.storage.claim", "cairn.balancer.requested",
-                          "cairn.balancer.drain", "cairn.scram.initial.users.created"})
+  for (const char* key :
+       {"cairn.import", "cairn.remote.storage.claim", "cairn.balancer.requested",
+        "cairn.balancer.drain", "cairn.scram.initial.users.created",
+        "leader.replication.throttled.rate", "follower.replication.throttled.rate",
+        "leader.replication.throttled.replicas", "follower.replication.throttled.replicas"})
     EXPECT_FALSE(is_portable_setting(key)) << key;
 }
 
-/// Fails for a new dynamic key of Cairn's, until it is listed here or in is_portable_setting.
+/// Fails for a new dynamic key of Cairn's, until it is listed here or marked as cluster state.
 TEST_F(RestoreChoices, restore_only_those_keys_of_cairn_that_are_an_operators_choice) {
   std::vector<std::string_view> restored;
   for (const config::Scope scope :
