@@ -57,6 +57,13 @@ Finding about_directory(Code code, const status::Directory& directory, std::stri
           .next_command = "cairn cluster health --wait 300"};
 }
 
+/// A broker that was stopped during the fault looks the same as one that has withdrawn.
+void explain_absence(std::string_view how_long, Finding& finding) {
+  finding.cause += "; start the broker if it is not running";
+  finding.evidence.push_back(fmt::format(
+      "the broker serves no clients {}; this is the last state that it has published", how_long));
+}
+
 std::optional<Finding> fault_of(const Examination& exam, const status::Directory& directory) {
   const std::string_view state = to_string(directory.state);
   if (directory.state == DiskState::slow) {
@@ -73,20 +80,17 @@ std::optional<Finding> fault_of(const Examination& exam, const status::Directory
           "the disk did not complete its operations for a while; check the device and the kernel's "
           "log";
     }
-    if (exam.is_absent(directory.broker)) {
-      // A broker that was stopped during the stall looks the same as one that has withdrawn.
-      finding.cause += "; start the broker if it is not running";
-      finding.evidence.emplace_back(
-          "the broker serves no clients until the disk responds; this is the last state that it "
-          "has published");
-    }
+    if (exam.is_absent(directory.broker)) explain_absence("until the disk responds", finding);
     return finding;
   }
   if (directory.state != DiskState::full || is_listed(exam.facts, directory)) return std::nullopt;
-  if (directory.lacks_inodes)
-    return about_directory(Code::disk_full, directory, state, inode_shortage_cause());
-  return about_directory(Code::disk_full, directory, state,
-                         "too little space is left on the disk; free space, or enlarge the disk");
+  Finding finding =
+      about_directory(Code::disk_full, directory, state,
+                      "too little space is left on the disk; free space, or enlarge the disk");
+  if (directory.lacks_inodes) finding.cause = inode_shortage_cause();
+  if (exam.is_fenced(directory.broker))
+    explain_absence("while its metadata log has no space", finding);
+  return finding;
 }
 
 }  // namespace

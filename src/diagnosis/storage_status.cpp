@@ -87,10 +87,13 @@ StorageStatus merge_storage(const client::ClusterDescription& cluster,
     for (const status::Directory& one : report->published_directories) {
       const auto own = reports.find(one.broker);
       if (own != reports.end() && !own->second->directories.empty()) continue;
-      // The condition of a broker that has stopped is outdated. Only a stall explains the fencing.
+      // The condition of a broker that has stopped is outdated, but a broker whose disk is stalled
+      // or full may have withdrawn.
       const bool runs =
           std::ranges::count(cluster.brokers, one.broker, &client::BrokerNode::id) > 0;
-      if (!runs && one.state != log::DiskState::stalled) continue;
+      const bool may_withdraw =
+          one.state == log::DiskState::stalled || one.state == log::DiskState::full;
+      if (!runs && !may_withdraw) continue;
       if (seen.emplace(one.broker, one.id).second) storage.directories.push_back(one);
     }
   }

@@ -161,6 +161,15 @@ TEST_F(StorageCauses, a_broker_with_a_stalled_disk_may_have_been_stopped) {
   first("broker", "3", Code::disk_stalled, "start the broker if it is not running");
 }
 
+TEST_F(StorageCauses, other_brokers_explain_a_broker_that_has_withdrawn_from_a_full_disk) {
+  exclude_broker_3();
+  fence(3);
+  publish_for_broker_3(State::full);
+  EXPECT_THAT(
+      first("broker", "3", Code::disk_full, "start the broker if it is not running").evidence,
+      Contains(HasSubstr("the last state that it has published")));
+}
+
 TEST_F(StorageCauses, the_slow_disk_of_a_stopped_broker_is_outdated) {
   exclude_broker_3();
   fence(3);
