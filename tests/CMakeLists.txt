@@ -23,6 +23,8 @@ add_custom_target(cairn_unit_tests)
 set(CAIRN_UNIT_TIMEOUT 600)
 if(CMAKE_CROSSCOMPILING)  # QEMU is about twenty times slower
   set(CAIRN_UNIT_TIMEOUT 3600)
+elseif(CMAKE_BUILD_TYPE STREQUAL "Dev")  # the sanitizers slow down the tests that fail each I/O call in turn
+  set(CAIRN_UNIT_TIMEOUT 1800)
 endif()
 
 function(cairn_test_program name)
