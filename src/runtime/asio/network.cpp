@@ -47,9 +47,8 @@ class TcpListener : public Listener {
   Task<Result<std::unique_ptr<Stream>>> accept() override {
     while (acceptor_.is_open()) {
       if (co_await cancelled()) break;
-      Socket socket(context_.get_executor());
       boost::system::error_code error;
-      co_await acceptor_.async_accept(socket, boost::asio::redirect_error(use_task, error));
+      Socket socket = co_await acceptor_.async_accept(boost::asio::redirect_error(use_task, error));
       if (!error) {
         if (accepted_ && accepted_->is_suspended()) continue;  // which closes the socket
         set_buffers(socket, options_);
