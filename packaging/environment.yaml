@@ -14,13 +14,13 @@ dependencies:
   - lld=19
   - binutils
   - ccache
-  - cmake
+  - cmake>=4.4
   - ninja
   - pkg-config
-  - python=3.13
+  - python=3.14  # as in .python-version
   - patchelf
   - esbuild
-  - nodejs  # only for npm, which downloads Chart.js
+  - nodejs>=26  # only for npm, which downloads Chart.js
   - git
   - cli11
   - fmt

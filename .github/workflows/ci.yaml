@@ -29,6 +29,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # the lint and the tests of earlier releases need the history
+      - uses: ./.github/actions/toolchains
       - uses: actions/cache/restore@v5
         id: cache
         with:
@@ -91,7 +92,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # the lint and the tests of earlier releases need the history
-      - uses: mamba-org/setup-micromamba@v3  # for Helm and the S3 servers
+      - uses: ./.github/actions/toolchains
       - uses: actions/cache/restore@v5
         id: cache
         with:
