@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Modules stand in the order of docs/internals/ARCHITECTURE.md: each links only modules above it.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)  # the image and the Debian package are built with the CMake of Debian 12
 include(cmake/choose_compiler.cmake)
 project(cairn VERSION 0.5.0 LANGUAGES CXX)
 

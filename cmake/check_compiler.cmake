@@ -4,7 +4,7 @@ include(${CMAKE_CURRENT_LIST_DIR}/compiler_versions.cmake)
 if(NOT DEFINED CAIRN_OLDEST_${CMAKE_CXX_COMPILER_ID}
     OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS CAIRN_OLDEST_${CMAKE_CXX_COMPILER_ID})
   message(FATAL_ERROR "Cairn needs Clang ${CAIRN_OLDEST_Clang} or g++ ${CAIRN_OLDEST_GNU}, or newer; found "
-    "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}. (g++ 12 destroys temporaries in co_await expressions "
-    "twice.) Install a suitable compiler, and select it in a new build directory with CXX or CMAKE_CXX_COMPILER. "
+    "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}. "
+    "Install a suitable compiler, and select it in a new build directory with CXX or CMAKE_CXX_COMPILER. "
     "On Debian, scripts/install-packages installs one.")
 endif()

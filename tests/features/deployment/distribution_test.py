@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The README's two commands on a fresh Debian 12 and 13, from a clone of the last commit; on Debian 13 also the unit tests with
-g++. Every build starts with an empty cache, so this takes hours. Debian 11 lacks the libraries, so it takes everything from conda-forge.
-Select one release with `-k 12`."""
+"""The README's two commands on a fresh Debian 12 and 13, from a clone of the last commit. Every build starts with an empty
+cache, so this takes hours. Debian 11 lacks the libraries, so it takes everything from conda-forge. Select one release with `-k 12`."""
 import shutil
 import time
 
@@ -10,8 +9,6 @@ import pytest
 from cairn_process import ROOT, run
 from debian_root import OLDEST, SUITES, debian
 from needs import skip
-
-WITH_GCC = "apt-get -y -qq --no-install-recommends install g++ && rm -r build/release && CXX=g++ scripts/test -L unit"
 
 pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.seconds(7200), pytest.mark.usefixtures("debootstrap")]
 
@@ -26,8 +23,6 @@ def test_the_readme_commands_work_on_a_fresh_debian(release):
         root.copy_pip_configuration()  # scripts/test installs pytest from PyPI
         run("git", "clone", "--quiet", ROOT.as_uri(), root.path / "root/cairn")
         commands = {"scripts/quickstart": "none lost, none twice", "scripts/test": "tests passed"}
-        if release >= 13:
-            commands[WITH_GCC] = "100% tests passed"
         for command, expected in commands.items():
             began = time.monotonic()
             output = root.shell(f"cd /root/cairn && {command}", seconds=5400)

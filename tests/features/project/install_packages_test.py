@@ -57,7 +57,7 @@ def test_conda_forge_supplies_everything_if_apt_lacks_a_requirement(folder, lack
 def test_a_system_without_apt_gets_conda_forge_or_else_the_requirements(folder):
     for options in ({"has_conda": False}, {"CAIRN_PACKAGES": "system"}):
         code, output = install(folder, FEDORA, **options)
-        assert code == 0 and all(word in output for word in ("micromamba", "Clang 19", "g++ 14", "Boost 1.81", "docker compose")), output
+        assert code == 0 and all(word in output for word in ("micromamba", "Clang 19", "g++ 16", "Boost 1.81", "docker compose")), output
     assert install(folder, FEDORA) == (0, "conda environment\n")
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Cairn on arm64, under QEMU, and with the newest fmt, spdlog and Boost of conda-forge."""
+"""Cairn on arm64, under QEMU, built with g++, and with the newest fmt, spdlog and Boost of conda-forge."""
 import os
 import shutil
 
@@ -76,6 +76,21 @@ def test_three_nodes_on_arm64_survive_a_kill_and_share_their_files_with_this_mac
         assert_whole(native, "arm")
 
 
+def assert_cluster_works(programs):
+    with temporary_cluster(3, start=False, transaction_state_log_num_partitions=2) as cluster:
+        start_with(cluster, programs / "cairnd")
+        write(cli := Cli(cluster.bootstrap, program=programs / "cairn"), "t")
+        assert_whole(cli, "t")
+
+
+def test_cairn_builds_and_runs_with_gcc():
+    build = ROOT / "build/gcc"
+    run(ROOT / "scripts/build", "gcc", seconds=5400)
+    run("ctest", "--test-dir", build, "--label-regex", "^(unit|simulation)$", "--label-exclude", "^(ci|staged|all)$",
+        "--parallel", os.cpu_count(), "--output-on-failure", "--no-tests=error", seconds=3600)
+    assert_cluster_works(build / "bin")
+
+
 def test_cairn_builds_and_runs_with_the_newest_libraries():
     if not shutil.which("micromamba"):
         skip("no micromamba")
@@ -90,7 +105,4 @@ def test_cairn_builds_and_runs_with_the_newest_libraries():
         f"-DCMAKE_CXX_COMPILER={cached('CMAKE_CXX_COMPILER')}", seconds=300)
     run("cmake", "--build", build, "--target", "cairnd", "cairn", "cairn_runtime_tests", "example_asio_program", seconds=5400)
     run(build / "tests/cairn_runtime_tests", seconds=600)
-    with temporary_cluster(3, start=False, transaction_state_log_num_partitions=2) as cluster:
-        start_with(cluster, build / "bin/cairnd")
-        write(cli := Cli(cluster.bootstrap, program=build / "bin/cairn"), "t")
-        assert_whole(cli, "t")
+    assert_cluster_works(build / "bin")

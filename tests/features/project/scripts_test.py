@@ -192,10 +192,10 @@ def is_accepted(name, version):
 
 
 def test_current_compilers_are_accepted():
-    for compiler in (("Clang", "19.1.7"), ("Clang", "21.1.0"), ("GNU", "14.2.0"), ("GNU", "15.1.0")):
+    for compiler in (("Clang", "19.1.7"), ("Clang", "21.1.0"), ("GNU", "16.1.0")):
         assert is_accepted(*compiler), compiler
 
 
 def test_old_and_unknown_compilers_are_refused():
-    for compiler in (("GNU", "12.2.0"), ("Clang", "14.0.6"), ("MSVC", "19.40")):
+    for compiler in (("GNU", "12.2.0"), ("GNU", "15.1.0"), ("Clang", "14.0.6"), ("MSVC", "19.40")):
         assert not is_accepted(*compiler), compiler

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # A project that fetches Cairn from the git repository CAIRN_URL. Only the client library is built.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(shop LANGUAGES CXX)
 
 include(FetchContent)
