@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 
 from cairn_process import CAIRN, CAIRND, ROOT, run
+from docker_engine import bases
 from needs import skip
 from waiting import WAIT_SECONDS
 
@@ -21,11 +22,6 @@ def succeeds(*command, seconds=WAIT_SECONDS):
         return subprocess.run(command, capture_output=True, timeout=seconds).returncode == 0
     except (OSError, subprocess.TimeoutExpired):
         return False
-
-
-def bases():
-    """The base images of the Dockerfile."""
-    return sorted(set(re.findall(r"^FROM (\S+)", (ROOT / "docker/Dockerfile").read_text(), re.M)) - {"scratch"})
 
 
 def skip_for_docker(why):

@@ -8,17 +8,22 @@ It needs no registry, but root and `scripts/install-packages --with-docker`. scr
 import contextlib
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
 
-from cairn_process import run
-from container_image import bases
+from cairn_process import ROOT, run
 from debian_root import RELEASES, archive_of
 from waiting import WAIT_SECONDS, wait_until
 
 NOWHERE = "http://127.0.0.1:9"  # what is missing is refused at once, and no registry is asked for it
+
+
+def bases():
+    """The base images of the Dockerfile."""
+    return sorted(set(re.findall(r"^FROM (\S+)", (ROOT / "docker/Dockerfile").read_text(), re.M)) - {"scratch"})
 
 
 @contextlib.contextmanager

@@ -4,6 +4,7 @@ import collections
 import fcntl
 import re
 import runpy
+import sys
 
 import pytest
 
@@ -26,6 +27,11 @@ def test_each_test_is_in_one_stage(folder):
 def test_the_nightly_workflow_runs_every_stage_that_a_hosted_runner_can():
     matrix = re.search(r"stage: \[(.*?)\]", (ROOT / ".github/workflows/ci.yaml").read_text(), re.DOTALL)[1]
     assert re.findall(r"[\w-]+", matrix) == [stage.name for stage in STAGES if not stage.is_platform and stage.name != "kubernetes"]
+
+
+def test_the_script_of_the_docker_engine_needs_only_the_standard_library():
+    assert run(sys.executable, "-B", "-S", "-c", "import docker_engine; print(*docker_engine.bases())",
+               cwd=ROOT / "tests/support").startswith("debian:")
 
 
 def test_the_table_of_paths_names_only_stages():
