@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A transactional producer whose epoch the coordinator bumped without its knowledge. franz-go recovers by sending
-// InitProducerId with the previous epoch, and stops for good if the response is PRODUCER_FENCED.
+// A transactional producer whose epoch the coordinator bumped without its knowledge. After a lost commit, franz-go sends the
+// commit again. After a timeout it stops, while other clients recover by sending InitProducerId with the previous epoch.
 // Usage: client BOOTSTRAP recover timeout|lost-commit
 package main
 
@@ -18,12 +18,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 )
 
 const endTxnKey = 26
 
-// lossyConnection fails instead of delivering the response to EndTxn while `lose` is set.
+// lossyConnection fails instead of delivering one response to EndTxn after `lose` is set.
 type lossyConnection struct {
 	net.Conn
 	lose, sentEndTxn *atomic.Bool
@@ -36,7 +37,7 @@ func (connection lossyConnection) Write(request []byte) (int, error) {
 
 func (connection lossyConnection) Read(response []byte) (int, error) {
 	size, err := connection.Conn.Read(response)
-	if connection.sentEndTxn.Load() && connection.lose.Load() {
+	if connection.sentEndTxn.Load() && connection.lose.Swap(false) {
 		return 0, io.ErrUnexpectedEOF
 	}
 	return size, err
@@ -57,15 +58,28 @@ func beginAndProduce(ctx context.Context, producer *kgo.Client, value string) {
 	must(producer.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr(), "produce "+value)
 }
 
-// afterTimeout uses Kafka 3.9's requests: with newer ones franz-go treats an expired transaction as fatal by itself.
+// afterTimeout returns a new producer. The first one uses Kafka 3.9's requests, with which it asks the coordinator before it stops.
 func afterTimeout(ctx context.Context, admin *kadm.Client, name string) *kgo.Client {
 	producer := client(kgo.TransactionalID(name), kgo.DefaultProduceTopic(name), kgo.TransactionTimeout(3*time.Second),
 		kgo.MaxVersions(kversion.V3_9_0()))
+	defer producer.Close()
 	beginAndProduce(ctx, producer, "expired")
+	id, epoch, err := producer.ProducerID(ctx)
+	must(err, "get the producer ID")
 	awaitTransactionState(ctx, admin, name, "CompleteAbort")
-	err := producer.ProduceSync(ctx, kgo.StringRecord("late")).FirstErr()
+	err = producer.ProduceSync(ctx, kgo.StringRecord("late")).FirstErr()
 	expect(err == kerr.InvalidProducerEpoch, "a record for the expired transaction: %v", err)
-	return producer
+	err = producer.EndTransaction(ctx, kgo.TryAbort)
+	expect(err == kerr.ProducerFenced, "the abort of the expired transaction: %v", err)
+
+	request := kmsg.NewPtrInitProducerIDRequest()
+	request.TransactionalID, request.TransactionTimeoutMillis = &name, 60_000
+	request.ProducerID, request.ProducerEpoch = id, epoch
+	response, err := request.RequestWith(ctx, producer)
+	must(err, "send InitProducerId")
+	must(kerr.ErrorForCode(response.ErrorCode), "InitProducerId with the previous epoch")
+	expect(response.ProducerID == id && response.ProducerEpoch > epoch, "InitProducerId returned %+v", response)
+	return client(kgo.TransactionalID(name), kgo.DefaultProduceTopic(name))
 }
 
 func afterLostCommit(ctx context.Context, admin *kadm.Client, name string) *kgo.Client {
@@ -77,17 +91,11 @@ func afterLostCommit(ctx context.Context, admin *kadm.Client, name string) *kgo.
 		}
 		return lossyConnection{connection, &lose, new(atomic.Bool)}, nil
 	}
-	producer := client(kgo.TransactionalID(name), kgo.DefaultProduceTopic(name), kgo.Dialer(dial),
-		kgo.RetryTimeoutFn(func(key int16) time.Duration {
-			if key == endTxnKey {
-				return time.Millisecond
-			}
-			return time.Minute
-		}))
+	producer := client(kgo.TransactionalID(name), kgo.DefaultProduceTopic(name), kgo.Dialer(dial))
 	beginAndProduce(ctx, producer, "unconfirmed")
 	lose.Store(true)
-	expect(producer.EndTransaction(ctx, kgo.TryCommit) != nil, "the response to the commit was delivered")
-	lose.Store(false)
+	must(producer.EndTransaction(ctx, kgo.TryCommit), "the commit whose first response is lost")
+	expect(!lose.Load(), "the first response to the commit was delivered")
 	awaitTransactionState(ctx, admin, name, "CompleteCommit")
 	return producer
 }
@@ -102,7 +110,6 @@ func recoverProducer(ctx context.Context, admin *kadm.Client, fault string) {
 	}
 	producer := provoke(ctx, admin, name)
 	defer producer.Close()
-	must(producer.EndTransaction(ctx, kgo.TryAbort), "abort")
 	beginAndProduce(ctx, producer, "next")
 	must(producer.EndTransaction(ctx, kgo.TryCommit), "commit")
 
