@@ -2,9 +2,9 @@
 """Kafka's own command-line tools against cairnd. They must print what they printed against Kafka, apart from the
 defaults that differ on purpose (tool_steps.ON_PURPOSE). A part first runs those before it, whose state it needs."""
 import contextlib
-import gzip
 import hashlib
 import re
+import zlib
 
 import pytest
 
@@ -66,7 +66,7 @@ def write_fixed_batches(broker):
         values, keys = [b"%d " % (first + i) + b"x" * 1000 for i in range(IN_A_BATCH)], [b"key"] * IN_A_BATCH
         batch = record_batch(values, FAR_AHEAD + first, (7, 0, first), 0, keys)
         if number % 2:  # level 0, because the output of the others depends on the version of zlib
-            batch = record_batch(values, FAR_AHEAD + first, (7, 0, first), GZIP, keys, gzip.compress(batch[61:], 0, mtime=0))
+            batch = record_batch(values, FAR_AHEAD + first, (7, 0, first), GZIP, keys, zlib.compress(batch[61:], 0, wbits=31))
         wait_for_records(lambda: client.produce("dumped", 0, batch) == (0, first), f"records at {first}")
 
 
