@@ -10,7 +10,4 @@ foreach(component ${components})
   list(APPEND CPACK_INSTALL_CMAKE_PROJECTS ${build} cairn ${component} /)
 endforeach()
 
-# The bundled spdlog uses the bundled fmt, but dpkg-shlibdeps finds the system's copy and would depend on its package.
-file(GLOB bundled_fmt ${build}/staged/lib/cairn/libfmt.so.*)
-string(REGEX REPLACE ".*\\.so\\." "libfmt" fmt_package "${bundled_fmt}")
-set(SHLIBDEPS_EXECUTABLE dpkg-shlibdeps -x${fmt_package})
+set(SHLIBDEPS_EXECUTABLE ${CMAKE_CURRENT_LIST_DIR}/../packaging/debian/shlibdeps)

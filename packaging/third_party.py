@@ -47,7 +47,7 @@ LIBRARIES = [
     Library("spdlog", "MIT", Use.BUNDLED, ("libspdlog.*",)),
     Library("yaml-cpp", "MIT", Use.BUNDLED, ("libyaml-cpp.*",)),
     # The system's libcurl and Kerberos load some of these too, and may need a newer version than a bundled one.
-    Library("glibc", "LGPL-2.1-or-later", Use.SYSTEM, ("libc.*", "libm.*", "ld-linux*")),
+    Library("glibc", "LGPL-2.1-or-later", Use.SYSTEM, ("libc.*", "libdl.*", "libm.*", "ld-linux*")),
     Library("libstdc++", "GPL-3.0-or-later WITH GCC-exception-3.1", Use.SYSTEM, ("libstdc++.*", "libgcc_s.*")),
     Library("LZ4", "BSD-2-Clause", Use.SYSTEM, ("liblz4.*",)),
     Library("OpenSSL", "Apache-2.0", Use.SYSTEM, ("libssl.*", "libcrypto.*")),
@@ -65,7 +65,9 @@ def output(*command: str) -> str:
 
 
 def linked_files(programs: pathlib.Path) -> set[pathlib.Path]:
-    listing = output("ldd", str(programs / "cairnd"), str(programs / "cairn"))
+    """In Debian's folder, also if this machine's loader prefers another, such as that of a newer compiler."""
+    folder = f"/usr/lib/{output('dpkg-architecture', '--query', 'DEB_HOST_MULTIARCH').strip()}"
+    listing = output("env", f"LD_LIBRARY_PATH={folder}", "ldd", str(programs / "cairnd"), str(programs / "cairn"))
     return {pathlib.Path(path) for path in re.findall(r"(/\S+) \(0x", listing)}
 
 
@@ -99,7 +101,7 @@ def main() -> None:
     for file in sorted(linked_files(programs)):
         library = library_of(file)
         # dpkg may know a file under /lib or /usr/lib, so the search omits the first directories.
-        packages[library] = package_of("*/" + "/".join(file.resolve().parts[-2:]))
+        packages[library] = package_of("*/" + "/".join(file.parts[-2:]))
         if library.use is Use.BUNDLED:
             shutil.copyfile(file, bundle / file.name)
 
