@@ -78,7 +78,8 @@ def test_the_scrub_finds_a_segment_that_was_removed_from_a_running_broker(policy
 
 def test_a_coordinator_does_not_load_past_a_segment_that_has_vanished() -> None:
     offsets = "__consumer_offsets"
-    with disk_cluster(cairn_journal_max_bytes=0, **STABLE_LEADERS) as cluster:
+    # The cleaner may open the segment after the restart. The coordinator could then still read it after its removal.
+    with disk_cluster(cairn_journal_max_bytes=0, log_cleaner_enable="false", **STABLE_LEADERS) as cluster:
         victim = fill(cluster, "delete")
         cluster.create(offsets, places=cluster.places[TOPIC], cleanup_policy="compact", min_compaction_lag_ms=3_600_000,
                        segment_index_bytes=24, index_interval_bytes=1)
