@@ -177,7 +177,8 @@ class Disk {
   /// The same as background work.
   virtual Task<> compute(std::function<void()> function);
   /// A hint: the small files at these paths, or in these directories, will be read soon. The disk
-  /// gets many reads at once instead of one after another. `wanted` chooses by a file's name.
+  /// gets many reads at once instead of one after another. `wanted` chooses a directory's files by
+  /// their names. It may be null if all paths are expected to be files.
   virtual Task<> prefetch(std::vector<std::string> /*paths*/,
                           bool (* /*wanted*/)(std::string_view)) {
     co_return;

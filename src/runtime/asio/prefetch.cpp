@@ -31,7 +31,7 @@ int prefetch_file(int parent, const char* name) {
 void prefetch_path(const std::string& path, bool (*wanted)(std::string_view)) {
   const int descriptor = prefetch_file(AT_FDCWD, path.c_str());
   if (descriptor < 0) return;
-  DIR* const directory = ::fdopendir(descriptor);
+  DIR* const directory = wanted != nullptr ? ::fdopendir(descriptor) : nullptr;
   if (directory == nullptr) {
     ::close(descriptor);
     return;

@@ -170,7 +170,7 @@ runtime::Task<> LogDirectory::read_listed() {
       for (const auto& one : std::span(*entries).subspan(done, logs_prefetched_together)) {
         next.push_back(file(one.name) + "/partition.metadata");
       }
-      co_await environment_.disk.prefetch(std::move(next), [](std::string_view) { return false; });
+      co_await environment_.disk.prefetch(std::move(next), nullptr);
     }
     const auto name = log::parse_directory_name(entry.name);
     Result<Bytes> content = Bytes();

@@ -39,7 +39,9 @@ class PrefetchingDisk : public runtime::Disk {
                            bool (*wanted)(std::string_view)) override {
     for (const std::string& path : paths) {
       std::vector<std::string> files = machine_.files_below(path + "/");
-      std::erase_if(files, [&](const auto& file) { return !wanted(file.substr(path.size() + 1)); });
+      std::erase_if(files, [&](const auto& file) {
+        return wanted == nullptr || !wanted(file.substr(path.size() + 1));
+      });
       if (machine_.content(path)) files.push_back(path);
       for (const std::string& file : files) ++prefetched[file.substr(file.rfind('.') + 1)];
     }
