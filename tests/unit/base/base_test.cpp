@@ -60,6 +60,16 @@ TEST(Strong, ids_step_subtract_and_print) {
   EXPECT_EQ(fmt::format("{}", TopicPartition{"orders", PartitionIndex(3)}), "orders-3");
 }
 
+TEST(Gauge, shows_what_was_added_since_it_was_set) {
+  Metrics metrics;
+  metrics.gauge("open", "help").set(10);
+  metrics.gauge("open", "help").add();
+  metrics.gauge("open", "help").add(-4);
+  const std::vector<Sample> samples = metrics.samples();
+  ASSERT_EQ(samples.size(), 1U);
+  EXPECT_EQ(samples[0].value, 7);
+}
+
 TEST(Histogram, a_value_counts_in_the_first_bucket_that_reaches_it) {
   for (int quarter = 1; quarter < 100; ++quarter) {
     Histogram histogram;
@@ -87,6 +97,12 @@ Result<int> quarter(int value) {
   TRY(const int once, half(value));
   TRY(half(once));
   return half(once);
+}
+
+TEST(Result, errors_are_equal_if_their_codes_are) {
+  const Result<int> result = fail(ErrorCode::corrupt_message, "bad CRC", "at offset 7");
+  EXPECT_TRUE(result == fail(ErrorCode::corrupt_message));
+  EXPECT_FALSE(result == fail(ErrorCode::invalid_record, "bad CRC", "at offset 7"));
 }
 
 TEST(Result, TRY_hands_the_first_error_up) {
