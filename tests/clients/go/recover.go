@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // A transactional producer whose epoch the coordinator bumped without its knowledge. After a lost commit, franz-go sends the
-// commit again. After a timeout it stops, while other clients recover by sending InitProducerId with the previous epoch.
+// commit again, and after a timeout it stops. Other clients recover from both by sending InitProducerId with the previous epoch.
 // Usage: client BOOTSTRAP recover timeout|lost-commit
 package main
 
@@ -58,6 +58,16 @@ func beginAndProduce(ctx context.Context, producer *kgo.Client, value string) {
 	must(producer.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr(), "produce "+value)
 }
 
+func initWithPreviousEpoch(ctx context.Context, producer *kgo.Client, name string, id int64, epoch int16) {
+	request := kmsg.NewPtrInitProducerIDRequest()
+	request.TransactionalID, request.TransactionTimeoutMillis = &name, 60_000
+	request.ProducerID, request.ProducerEpoch = id, epoch
+	response, err := request.RequestWith(ctx, producer)
+	must(err, "send InitProducerId")
+	must(kerr.ErrorForCode(response.ErrorCode), "InitProducerId with the previous epoch")
+	expect(response.ProducerID == id && response.ProducerEpoch > epoch, "InitProducerId returned %+v", response)
+}
+
 // afterTimeout returns a new producer. The first one uses Kafka 3.9's requests, with which it asks the coordinator before it stops.
 func afterTimeout(ctx context.Context, admin *kadm.Client, name string) *kgo.Client {
 	producer := client(kgo.TransactionalID(name), kgo.DefaultProduceTopic(name), kgo.TransactionTimeout(3*time.Second),
@@ -71,17 +81,11 @@ func afterTimeout(ctx context.Context, admin *kadm.Client, name string) *kgo.Cli
 	expect(err == kerr.InvalidProducerEpoch, "a record for the expired transaction: %v", err)
 	err = producer.EndTransaction(ctx, kgo.TryAbort)
 	expect(err == kerr.ProducerFenced, "the abort of the expired transaction: %v", err)
-
-	request := kmsg.NewPtrInitProducerIDRequest()
-	request.TransactionalID, request.TransactionTimeoutMillis = &name, 60_000
-	request.ProducerID, request.ProducerEpoch = id, epoch
-	response, err := request.RequestWith(ctx, producer)
-	must(err, "send InitProducerId")
-	must(kerr.ErrorForCode(response.ErrorCode), "InitProducerId with the previous epoch")
-	expect(response.ProducerID == id && response.ProducerEpoch > epoch, "InitProducerId returned %+v", response)
+	initWithPreviousEpoch(ctx, producer, name, id, epoch)
 	return client(kgo.TransactionalID(name), kgo.DefaultProduceTopic(name))
 }
 
+// afterLostCommit returns the same producer. InitProducerId with the previous epoch counts as a retry, so it must not fence it.
 func afterLostCommit(ctx context.Context, admin *kadm.Client, name string) *kgo.Client {
 	var lose atomic.Bool
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -93,10 +97,13 @@ func afterLostCommit(ctx context.Context, admin *kadm.Client, name string) *kgo.
 	}
 	producer := client(kgo.TransactionalID(name), kgo.DefaultProduceTopic(name), kgo.Dialer(dial))
 	beginAndProduce(ctx, producer, "unconfirmed")
+	id, epoch, err := producer.ProducerID(ctx)
+	must(err, "get the producer ID")
 	lose.Store(true)
 	must(producer.EndTransaction(ctx, kgo.TryCommit), "the commit whose first response is lost")
 	expect(!lose.Load(), "the first response to the commit was delivered")
 	awaitTransactionState(ctx, admin, name, "CompleteCommit")
+	initWithPreviousEpoch(ctx, producer, name, id, epoch)
 	return producer
 }
 
