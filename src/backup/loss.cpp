@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The table of losses, and how the commands print its rows.
 #include <algorithm>
+#include <span>
 
 #include <fmt/format.h>
 
@@ -13,6 +14,11 @@ namespace {
 
 /// Each kind has its own bound, so that frequent deletions do not displace a lost disk.
 std::size_t most_rows_of(LossKind kind) { return kind == LossKind::diverged ? 1000 : 100; }
+
+bool is_current(const State& state, const TopicPartition& partition, CopyId id) {
+  const auto copy = state.copies.find(partition);
+  return copy != state.copies.end() && copy->second.id == id;
+}
 
 std::string describe_divergence(const Loss& loss) {
   std::string text = fmt::format(
@@ -39,18 +45,23 @@ std::string describe(const Loss& loss) {
                      loss.earlier_losses);
 }
 
-void add_loss(CopyId copy, Loss loss, Rows<CopyId, Loss>& losses) {
+void add_loss(CopyId copy, Loss loss, State& state) {
   const LossKind kind = loss.kind;
+  Rows<CopyId, Loss>& losses = state.losses;
   losses[copy] = std::move(loss);
   std::vector<std::pair<std::int64_t, CopyId>> by_age;
   for (const auto& [id, one] : losses) {
-    if (one.kind == kind) by_age.emplace_back(one.time, id);
+    if (one.kind == kind && !is_current(state, one.partition, id))
+      by_age.emplace_back(one.time, id);
   }
   if (by_age.size() <= most_rows_of(kind)) return;
-  std::ranges::partial_sort(by_age, by_age.begin() + 2);
-  const CopyId oldest = by_age[0].second, next = by_age[1].second;
-  if (!MUTANT("CPY6")) losses.at(next).earlier_losses += losses.at(oldest).earlier_losses + 1;
-  losses.erase(oldest);
+  const auto first_kept = by_age.end() - static_cast<std::ptrdiff_t>(most_rows_of(kind));
+  std::ranges::nth_element(by_age, first_kept);
+  Loss& next = losses.at(first_kept->second);
+  for (const auto& [time, id] : std::span(by_age.begin(), first_kept)) {
+    if (!MUTANT("CPY6")) next.earlier_losses += losses.at(id).earlier_losses + 1;
+    losses.erase(id);
+  }
 }
 
 }  // namespace cairn::backup

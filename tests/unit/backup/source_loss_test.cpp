@@ -65,6 +65,26 @@ TEST_F(Backup, is_in_doubt_while_it_has_a_transaction_that_was_open_at_a_gap) {
   EXPECT_THAT(recorder.doubtful_copies(), testing::IsEmpty());
 }
 
+TEST_F(Backup, stays_in_doubt_about_a_gap_after_many_later_losses) {
+  recorder.state().topics.at(orders.topic).effective["cleanup.policy"] = "delete";
+  take(orders, {batch_of(0, "ab", 9), batch_of(6, "c", 9)}, 7);
+  const auto add_later_losses = [&](CopyId first, CopyId end) {
+    const Loss later{.partition = {"other", PartitionIndex(0)}, .time = to_timestamp(now) + 1};
+    for (CopyId id = first; id < end; ++id) add_loss(id, later, recorder.state());
+  };
+  add_later_losses(1000, 1150);
+  store_point();
+  begin_session(2);
+  EXPECT_THAT(recorder.doubtful_copies(), testing::ElementsAre(testing::HasSubstr("orders-0")));
+
+  recorder.copy_anew(orders);
+  recorder.note_starts({{orders, Offset(6)}}, now);
+  add_later_losses(1150, 1151);
+  EXPECT_THAT(recorder.doubtful_copies(), testing::IsEmpty());
+  EXPECT_EQ(recorder.state().losses.size(), 100U);
+  EXPECT_EQ(recorder.state().losses.at(1051).earlier_losses, 52U);
+}
+
 TEST_F(Backup, is_in_doubt_if_the_cut_lies_in_a_gap_at_which_a_transaction_was_open) {
   recorder.state().topics.at(orders.topic).effective["cleanup.policy"] = "delete";
   take(orders, {batch_of(0, "ab", 9), batch_of(6, "c")}, 4);
@@ -141,9 +161,10 @@ TEST_F(SourceLoss, does_not_make_an_empty_copy_skip_the_records_of_the_new_log) 
 }
 
 TEST_F(SourceLoss, is_counted_when_its_row_is_removed_CPY6) {
-  Rows<CopyId, Loss> losses;
-  add_loss(1, {.partition = orders, .kind = LossKind::diverged}, losses);
-  for (CopyId id = 2; id < 105; ++id) add_loss(id, {.partition = orders}, losses);
+  State state;
+  const Rows<CopyId, Loss>& losses = state.losses;
+  add_loss(1, {.partition = orders, .kind = LossKind::diverged}, state);
+  for (CopyId id = 2; id < 105; ++id) add_loss(id, {.partition = orders}, state);
   EXPECT_EQ(losses.size(), 101U);
   EXPECT_TRUE(losses.contains(1));
   EXPECT_THAT(describe(losses.at(5)), testing::EndsWith("no longer listed: 3"));
