@@ -79,8 +79,12 @@ runtime::Task<Result<>> update_reports(client::Admin& admin, std::vector<std::st
   if (names.empty()) co_return Result<>();
   CO_TRY(const auto topics, co_await admin.describe_topics(std::move(names)));
   for (const client::TopicMetadata& topic : topics) {
-    if (topic.partitions.empty())  // it was deleted meanwhile
+    if (topic.error == ErrorCode::unknown_topic_or_partition) {  // it was deleted meanwhile
       std::erase_if(reports, [&](const auto& one) { return one.first.topic == topic.name; });
+    } else if (topic.partitions.empty()) {
+      co_return fail(topic.error, "a tiered topic cannot be described",
+                     fmt::format("the topic {} cannot be described", topic.name));
+    }
     auto tiers = co_await survey::query_tiers(admin.cluster(), topic);
     for (const client::PartitionMetadata& partition : topic.partitions) {
       status::TieredPartition& known = reports[{topic.name, partition.index}];

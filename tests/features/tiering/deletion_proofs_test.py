@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """An operator or the store destroys what tiered storage relies on. No record may be deleted for that reason."""
+import concurrent.futures
 import contextlib
 import itertools
 import json
@@ -89,6 +90,36 @@ def test_a_rebuild_does_not_take_a_denied_manifest_for_a_missing_one(s3, cluster
     s3.failing_keys.clear()
     cli("tiering", "rebuild")
     topic.expect_records()
+
+
+def rebuild_beside(change, s3, cluster, cli):
+    """The exit code and the output of a rebuild that waits for a denied manifest until the change."""
+    use_store(cluster, s3.url)
+    TieredTopic(cluster, cli).fill()
+    lose_metadata(cluster.nodes[0])
+    s3.failing_keys[s3.keys(".rsm-manifest")[1]] = (403, "AccessDenied")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        rebuild = pool.submit(Cli(cluster.bootstrap, "--timeout", WAIT_SECONDS).attempt, "tiering", "rebuild")
+        wait_until(lambda: "the offsets 100 to 199 are not listed" in cli("tiering", "rebuild", "--dry-run"), "the other segments")
+        change()
+        done = rebuild.result()
+    return done.returncode, done.stdout + done.stderr
+
+
+@pytest.mark.staged
+def test_a_rebuild_does_not_wait_for_a_topic_that_is_deleted(s3, cluster, cli):
+    code, output = rebuild_beside(lambda: cli("topic", "delete", "t"), s3, cluster, cli)
+    assert code == 0 and "of 0 tiered partitions" in output, output
+
+
+@pytest.mark.staged
+@pytest.mark.cluster(start=False, authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                     allow_everyone_if_no_acl_found="true")
+def test_a_rebuild_does_not_take_a_hidden_topic_for_a_deleted_one(s3, cluster, cli):
+    def hide():
+        cli("acl", "allow", "--principal", "other", "--operation", "All", "--topic", "t")
+    code, output = rebuild_beside(hide, s3, cluster, cli)
+    assert code == 1 and "TOPIC_AUTHORIZATION_FAILED" in output, output
 
 
 def test_a_metadata_topic_whose_only_broker_is_lost_is_replaced(s3, cluster, cli):
