@@ -116,7 +116,7 @@ cairn_test_program(cairn_quorum_tests SOURCES quorum_test.cpp quorum_disk_test.c
                    quorum_membership_test.cpp silence_test.cpp forwarding_test.cpp transaction_test.cpp
                    trimming_test.cpp ended_client_test.cpp deposed_test.cpp transaction_client.cpp quorum_cluster.cpp
                    node.cpp sim_bucket.cpp dead_letter_test.cpp canary.cpp disk_damage.cpp disk_election_test.cpp
-                   disk_health_test.cpp faulty_disk_test.cpp remote_tier_test.cpp static_quorum_test.cpp
+                   disk_health_test.cpp faulty_disk_test.cpp remote_tier_test.cpp static_quorum_test.cpp share_locks_test.cpp
                    LINK cairn_server cairn_client cairn_world cairn_runtime_asio)
 cairn_test_program(cairn_backup_command_tests SOURCES backup_cost_test.cpp backup_sweep_test.cpp backup_site.cpp
                    backup_damage_test.cpp backup_responses_test.cpp

@@ -5,6 +5,7 @@ import contextlib
 import json
 import re
 import select
+import shutil
 import socket
 import ssl
 
@@ -320,6 +321,25 @@ def test_the_console_uses_the_certificate_of_its_listener():
         eventually(lambda: browser.post("/record/produce", topic="encrypted", value="v"))
         assert [content(one["value"]) for one in browser.items("/records", topic="encrypted")] == [b"v"]
         node.stop()
+
+
+def is_trusted(port, trust):
+    with contextlib.suppress(ssl.SSLCertVerificationError):
+        return Console(port, trust).rejection("GET", "/brokers").status == 401
+    return False
+
+
+def test_the_console_takes_the_renewed_certificate_of_its_listener(folder):
+    with new_node(cairn_console_tls_enable="true") as node:
+        first = add_tls(node)
+        node.start()
+        assert is_trusted(node.http_port, first)
+        renewed = issue(folder, "node", "127.0.0.1", "localhost")
+        for key in ("ssl.truststore.location", "ssl.keystore.location"):
+            shutil.copyfile(renewed[key], node.settings[key])
+        second = ssl.create_default_context(cafile=renewed["ssl.truststore.location"])
+        wait_until(lambda: is_trusted(node.http_port, second), "the renewed certificate")
+        assert not is_trusted(node.http_port, first)
 
 
 def assert_reveals_nothing(console):

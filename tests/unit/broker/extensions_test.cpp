@@ -57,6 +57,23 @@ TEST_F(Extensions, invalid_deletion_settings_are_items_of_the_node) {
                   R"("topic":"orders","broker":-1,"key":"retention.ms","value":"7d"})")));
 }
 
+TEST_F(Extensions, invalid_settings_omit_topics_that_the_caller_may_not_describe) {
+  node.metadata().server.authorizer.enabled = true;
+  context.caller.principal = "User:operator";
+  auto image = std::make_shared<metadata::Image>(node.metadata().image);
+  image->configs.set(
+      {config::ResourceType::topic, "orders"},
+      std::make_shared<const config::Overrides>(config::Overrides{{"retention.ms", "7d"}}));
+  image->configs.set(
+      {config::ResourceType::broker, ""},
+      std::make_shared<const config::Overrides>(config::Overrides{{"log.retention.ms", "8d"}}));
+  broker->publish(image, broker->effective_config());
+  const std::vector<std::string> keys{"cairn.status.node"};
+  const std::vector<std::string> texts = texts_of(describe_status(*broker, context, keys));
+  EXPECT_THAT(texts, ::testing::Contains(::testing::HasSubstr(R"("value":"8d")")));
+  EXPECT_THAT(texts, ::testing::Each(::testing::Not(::testing::HasSubstr("orders"))));
+}
+
 TEST_F(Extensions, a_status_key_returns_numbered_entries) {
   const std::vector<std::string> keys{"cairn.status.version"};
   EXPECT_THAT(texts_of(describe_security(*broker, keys)),

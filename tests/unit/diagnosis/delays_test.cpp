@@ -94,6 +94,14 @@ TEST_F(Delays, an_ignored_step_explains_the_topics_of_its_broker) {
   EXPECT_THAT(findings("broker", "1"), IsEmpty());
 }
 
+TEST_F(Delays, a_log_of_unknown_age_is_not_taken_for_an_empty_one) {
+  report(2).cleanups = {{.partition = orders(1), .deletes = true, .retention_ms = 1'000}};
+  EXPECT_THAT(notes("topic", "orders"), Contains(HasSubstr("there are no records")));
+  report(3).cleanups = {
+      {.partition = orders(2), .deletes = true, .retention_ms = 1'000, .size = 100}};
+  EXPECT_THAT(notes("topic", "orders"), Contains(HasSubstr("at a time that is unknown")));
+}
+
 TEST_F(Delays, a_clock_in_doubt_has_the_remedy_of_its_cause) {
   const auto expect = [this](std::string kind, Code code, std::string_view remedy) {
     report(2).ignored_steps = {{.step_ms = 86'400'000, .left_ms = 1'000, .kind = std::move(kind)}};
