@@ -7,8 +7,11 @@ set_tests_properties(console_types PROPERTIES LABELS tidy)
 add_test(NAME format COMMAND ${PROJECT_SOURCE_DIR}/scripts/format --check)
 set_tests_properties(format PROPERTIES LABELS "tidy;with-clients")
 # scripts/test --all runs the tests of the preset `dev`, and lints everything.
-add_test(NAME lint COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/lint $<$<CONFIG:Dev>:--all>
-  COMMAND_EXPAND_LISTS)
+set(lint ${PROJECT_SOURCE_DIR}/scripts/lint)
+if(CMAKE_BUILD_TYPE STREQUAL "Dev")
+  list(APPEND lint --all)
+endif()
+add_test(NAME lint COMMAND ${Python3_EXECUTABLE} ${lint})
 # Linting everything takes half an hour on two slow cores. It uses all cores, so no test runs beside it.
 set_tests_properties(lint PROPERTIES LABELS "tidy;with-clients" TIMEOUT 14400 COST 1000 RUN_SERIAL ON)
 

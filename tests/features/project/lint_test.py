@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Which files scripts/lint selects: every new line is checked once, and a file is omitted only after it has passed."""
+import json
 import runpy
 
 import pytest
+
+from cairn_process import BUILD, run
 
 pytestmark = pytest.mark.with_clients  # as the lint itself
 ADDED = "tests/unit/base/added_test.cpp"
@@ -69,3 +72,9 @@ def test_new_rules_apply_to_all_new_code(clone):
     assert lint_with(clone, "true")
     (clone.path / ".clang-tidy").write_text("Checks: '*'\n")
     assert {ADDED, "src/share/delivery_window.cpp", "tests/unit/share/delivery_window_test.cpp"} <= set(selected(clone))
+
+
+def test_ctest_gives_the_lint_no_base():
+    """An empty argument is a base that is no commit, so the lint would check all code since the first release."""
+    [test] = json.loads(run("ctest", "--test-dir", BUILD / "tests/tidy", "--show-only=json-v1", "-R", "^lint$"))["tests"]
+    assert test["command"][2:] in ([], ["--all"])
