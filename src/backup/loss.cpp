@@ -20,6 +20,23 @@ bool is_current(const State& state, const TopicPartition& partition, CopyId id) 
   return copy != state.copies.end() && copy->second.id == id;
 }
 
+void trim_losses_of(LossKind kind, State& state) {
+  Rows<CopyId, Loss>& losses = state.losses;
+  std::vector<std::pair<std::int64_t, CopyId>> by_age;
+  for (const auto& [id, one] : losses) {
+    if (one.kind == kind && !is_current(state, one.partition, id))
+      by_age.emplace_back(one.time, id);
+  }
+  if (by_age.size() <= most_rows_of(kind)) return;
+  const auto first_kept = by_age.end() - static_cast<std::ptrdiff_t>(most_rows_of(kind));
+  std::ranges::nth_element(by_age, first_kept);
+  Loss& next = losses.at(first_kept->second);
+  for (const auto& [time, id] : std::span(by_age.begin(), first_kept)) {
+    if (!MUTANT("CPY6")) next.earlier_losses += losses.at(id).earlier_losses + 1;
+    losses.erase(id);
+  }
+}
+
 std::string describe_divergence(const Loss& loss) {
   std::string text = fmt::format(
       "the source lost records of {} below offset {}, as after the loss of a disk or an unclean "
@@ -45,23 +62,9 @@ std::string describe(const Loss& loss) {
                      loss.earlier_losses);
 }
 
-void add_loss(CopyId copy, Loss loss, State& state) {
-  const LossKind kind = loss.kind;
-  Rows<CopyId, Loss>& losses = state.losses;
-  losses[copy] = std::move(loss);
-  std::vector<std::pair<std::int64_t, CopyId>> by_age;
-  for (const auto& [id, one] : losses) {
-    if (one.kind == kind && !is_current(state, one.partition, id))
-      by_age.emplace_back(one.time, id);
-  }
-  if (by_age.size() <= most_rows_of(kind)) return;
-  const auto first_kept = by_age.end() - static_cast<std::ptrdiff_t>(most_rows_of(kind));
-  std::ranges::nth_element(by_age, first_kept);
-  Loss& next = losses.at(first_kept->second);
-  for (const auto& [time, id] : std::span(by_age.begin(), first_kept)) {
-    if (!MUTANT("CPY6")) next.earlier_losses += losses.at(id).earlier_losses + 1;
-    losses.erase(id);
-  }
+void trim_losses(State& state) {
+  trim_losses_of(LossKind::not_copied, state);
+  trim_losses_of(LossKind::diverged, state);
 }
 
 }  // namespace cairn::backup

@@ -181,13 +181,13 @@ void Recorder::note_starts(const Offsets& starts, WallTime now) {
     const bool has_diverged = diverged_.erase(partition) > 0;
     if (known == nullptr) {
       if (start > Offset(0) && is_added(last_.state, state_, partition))
-        add_loss(next_copy_++, {partition, Offset(0), start, to_timestamp(now)}, state_);
+        state_.losses[next_copy_++] = {partition, Offset(0), start, to_timestamp(now)};
       begin_copy(partition, start, now);
       continue;
     }
     const bool is_overtaken = start > known->end;
     if (is_overtaken && known->has_caught_up && state_.topics.contains(partition.topic))
-      add_loss(known->id, {partition, known->end, start, to_timestamp(now)}, state_);
+      state_.losses[known->id] = {partition, known->end, start, to_timestamp(now)};
     // A fetch below the log start is also out of range.
     if (has_diverged && start < known->end) note_divergence(partition, *known, now);
     // An empty copy has no batch by which to recognize its log.
@@ -219,15 +219,13 @@ void Recorder::note_divergence(const TopicPartition& partition, const Copy& copy
     if (then->second.id != topic->second.id) return;
   }
   if (MUTANT("CPY5")) return;
-  add_loss(copy.id,
-           {.partition = partition,
-            .from = copy.start,
-            .to = copy.end,
-            .time = to_timestamp(now),
-            .kind = LossKind::diverged,
-            .last_point = last_stored(),
-            .last_exact = last_.header.last_exact},
-           state_);
+  state_.losses[copy.id] = {.partition = partition,
+                            .from = copy.start,
+                            .to = copy.end,
+                            .time = to_timestamp(now),
+                            .kind = LossKind::diverged,
+                            .last_point = last_stored(),
+                            .last_exact = last_.header.last_exact};
 }
 
 /// A copy that was replaced on request was never compared with the log, which may be shorter.
@@ -344,7 +342,7 @@ Result<> Recorder::absorb(const TopicPartition& partition, Copy& copy, BytesView
   const auto skip_to = [&](Offset offset) {
     if (offset > next && !copy.open_transactions.empty() && &copy == find(partition) &&
         expects_no_gaps(state_, partition, copy))
-      add_loss(copy.id, {partition, next, offset, to_timestamp(now)}, state_);
+      state_.losses[copy.id] = {partition, next, offset, to_timestamp(now)};
   };
   for (record::BatchIterator all(batches); const auto batch = all.next();) {
     skip_to(batch->base_offset());
@@ -409,8 +407,9 @@ bool Recorder::has_changed(const PointHeader& header) const {
          header.selection != last.selection || header.omissions != last.omissions;
 }
 
-Bytes Recorder::encode_next(PointHeader header) const {
+Bytes Recorder::encode_next(PointHeader header) {
   ASSERT(open_pack_.is_empty(), "a point follows its packs");
+  trim_losses(state_);
   const PointHeader& last = last_.header;
   header.number = last.number + 1;
   // A search by time needs rising times. After a longer jump, the earlier clock was the wrong one.

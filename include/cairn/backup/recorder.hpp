@@ -98,8 +98,8 @@ class Recorder {
   std::optional<BuiltPack> close_pack(Bytes spare = {});
   /// Whether a point would restore anything else than the last one.
   bool has_changed(const PointHeader& header) const;
-  /// Completes the header. REQUIRES: no pack is open.
-  Bytes encode_next(PointHeader header) const;
+  /// Completes the header, and trims the table of losses. REQUIRES: no pack is open.
+  Bytes encode_next(PointHeader header);
   /// The point from encode_next() is stored.
   void note_stored(BytesView point);
 

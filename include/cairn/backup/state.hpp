@@ -210,9 +210,9 @@ using Changes = Tables<ChangedRows>;
 
 Changes difference(const State& before, const State& after);
 void apply_changes(const Changes& changes, State& state);
-/// Beyond a bound, the oldest rows of that kind are removed, and counted in the next one. The row
-/// of a current copy stays, because it may be the only evidence that the points are inexact.
-void add_loss(CopyId copy, Loss loss, State& state);
+/// Removes the oldest losses beyond each kind's bound, and counts them in the next row. The row of
+/// a current copy stays, because it may be the only evidence that the points are inexact.
+void trim_losses(State& state);
 
 using internal_topics::offsets_topic;
 using internal_topics::shares_topic;

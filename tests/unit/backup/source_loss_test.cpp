@@ -70,10 +70,10 @@ TEST_F(Backup, stays_in_doubt_about_a_gap_after_many_later_losses) {
   take(orders, {batch_of(0, "ab", 9), batch_of(6, "c", 9)}, 7);
   const auto add_later_losses = [&](CopyId first, CopyId end) {
     const Loss later{.partition = {"other", PartitionIndex(0)}, .time = to_timestamp(now) + 1};
-    for (CopyId id = first; id < end; ++id) add_loss(id, later, recorder.state());
+    for (CopyId id = first; id < end; ++id) recorder.state().losses[id] = later;
+    store_point();
   };
   add_later_losses(1000, 1150);
-  store_point();
   begin_session(2);
   EXPECT_THAT(recorder.doubtful_copies(), testing::ElementsAre(testing::HasSubstr("orders-0")));
 
@@ -81,8 +81,8 @@ TEST_F(Backup, stays_in_doubt_about_a_gap_after_many_later_losses) {
   recorder.note_starts({{orders, Offset(6)}}, now);
   add_later_losses(1150, 1151);
   EXPECT_THAT(recorder.doubtful_copies(), testing::IsEmpty());
-  EXPECT_EQ(recorder.state().losses.size(), 100U);
-  EXPECT_EQ(recorder.state().losses.at(1051).earlier_losses, 52U);
+  EXPECT_EQ(recorder.last_point().state.losses.size(), 100U);
+  EXPECT_EQ(recorder.last_point().state.losses.at(1051).earlier_losses, 52U);
 }
 
 TEST_F(Backup, is_in_doubt_if_the_cut_lies_in_a_gap_at_which_a_transaction_was_open) {
@@ -162,12 +162,21 @@ TEST_F(SourceLoss, does_not_make_an_empty_copy_skip_the_records_of_the_new_log) 
 
 TEST_F(SourceLoss, is_counted_when_its_row_is_removed_CPY6) {
   State state;
-  const Rows<CopyId, Loss>& losses = state.losses;
-  add_loss(1, {.partition = orders, .kind = LossKind::diverged}, state);
-  for (CopyId id = 2; id < 105; ++id) add_loss(id, {.partition = orders}, state);
+  Rows<CopyId, Loss>& losses = state.losses;
+  const auto add_losses = [&](CopyId first, CopyId end, LossKind kind) {
+    for (CopyId id = first; id < end; ++id) losses[id] = {.partition = orders, .kind = kind};
+    trim_losses(state);
+  };
+  add_losses(1, 2, LossKind::diverged);
+  add_losses(2, 105, LossKind::not_copied);
   EXPECT_EQ(losses.size(), 101U);
   EXPECT_TRUE(losses.contains(1));
   EXPECT_THAT(describe(losses.at(5)), testing::EndsWith("no longer listed: 3"));
+
+  add_losses(200, 1201, LossKind::diverged);
+  EXPECT_EQ(losses.size(), 1100U);
+  EXPECT_THAT(describe(losses.at(5)), testing::EndsWith("no longer listed: 3"));
+  EXPECT_THAT(describe(losses.at(201)), testing::EndsWith("no longer listed: 2"));
 }
 
 TEST_F(SourceLoss, of_a_whole_cluster_without_groups_is_recognized_CPY7) {
