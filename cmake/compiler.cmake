@@ -16,6 +16,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   set(CAIRN_UNUSED_FLAGS_AT_LINK -Wno-unused-command-line-argument)
 else()
   add_compile_options(-fpch-preprocess)  # ccache needs it to cache files that use a precompiled header
+  set(CMAKE_PCH_WARN_INVALID OFF)  # the modules at -O1 cannot use a header precompiled at -O2, and read its text instead
   set(CAIRN_LOW_THRESHOLD -fno-inline-functions)
 endif()
 if(PROJECT_IS_TOP_LEVEL)
