@@ -105,11 +105,12 @@ void OffsetLines::take(OffsetLines more) {
 
 void OffsetLines::add(const TopicPartition& partition, Offset offset) {
   // Of very many partitions each formatting counts.
-  std::array<char, 40> numbers;
+  constexpr std::size_t longest_number = 20;  // of 64 bits, with its sign
+  std::array<char, (2 * longest_number) + 3> numbers;
   char* end = numbers.data();
   const auto put = [&](char separator, auto number) {
     *end++ = separator;
-    end = std::to_chars(end, numbers.end(), number).ptr;
+    end = std::to_chars(end, end + longest_number, number).ptr;
   };
   put(' ', partition.partition.value());
   put(' ', offset.value());
