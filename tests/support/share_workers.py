@@ -3,6 +3,7 @@
 import collections
 import subprocess
 import threading
+import time
 
 from cairn_process import ROOT, run
 from kafka_process import JARS, java
@@ -19,6 +20,7 @@ class ShareWorkers:
                             *(f"{key.replace('_', '.')}={value}" for key, value in settings.items()), heap="64m")
         self.command[self.command.index("-cp") + 1] += f":{folder}"
         self.started, self.done = collections.Counter(), collections.Counter()
+        self.began, self.timeline = time.monotonic(), []
         self.lock, self.running, self.is_stopping = threading.Lock(), set(), False
         self.supervisors = [threading.Thread(target=self.supervise, daemon=True) for _ in range(processes)]
         for supervisor in self.supervisors:
@@ -37,6 +39,7 @@ class ShareWorkers:
 
     def count(self, words):
         with self.lock:
+            self.timeline.append(f"{time.monotonic() - self.began:.1f} s: {' '.join(words)}")
             match words:
                 case ["start", job, _]:
                     self.started[job] += 1

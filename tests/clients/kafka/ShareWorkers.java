@@ -31,7 +31,9 @@ public class ShareWorkers {
         try (var consumer = new KafkaShareConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of(topic));
             while (true) {
-                for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(100))) {
+                // Each call of poll() requests a fetch. If one begins just as a job arrives, the client fetches a second job,
+                // whose lock runs while it waits in the buffer. A call that lasts until its job arrives cannot do that.
+                for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMinutes(4))) {
                     String[] job = record.value().split(" ");
                     System.out.println("start " + job[0] + " " + record.deliveryCount().orElseThrow());
                     // sleep(0) yields the core. On a busy machine, a large batch would outlast its lock.

@@ -69,7 +69,7 @@ def test_slow_jobs_run_once(server):
                 for partition in range(3):
                     add_batch(cli, partition, [f"slow-{partition}-{number} 5000"])
             wait_for_records(lambda: len(workers.done) == 24, "the end of all jobs")
-        assert {count for job, count in workers.started.items() if "slow" in job} == {1}, workers.started
+        assert {count for job, count in workers.started.items() if "slow" in job} == {1}, "\n".join(workers.timeline)
 
 
 @pytest.mark.parametrize("server", [CAIRN, FAIR])
