@@ -155,24 +155,30 @@ Bytes TieredScene::metadata_batches() {
 }
 
 std::string TieredScene::bucket_remainder() {
-  std::set<std::string> listed;
+  std::set<std::string> listed, unfinished;
   for (const auto& [key, catalog] : replay_catalogs(metadata_batches())) {
     const bool exists = cluster_.newest_image()->topic(key.topic) != nullptr;
-    Offset start(0);
+    Offset start(0), active(INT64_MAX);
     for (const auto& replica : replicas_of({catalog.topic(), key.partition})) {
-      if (replica->leads()) start = replica->log().earliest();
+      if (!replica->leads()) continue;
+      start = replica->log().earliest();
+      if (const auto bases = replica->log().segment_bases(); !bases.empty()) active = bases.back();
     }
     for (const tiering::RemoteSegment& segment : catalog.segments()) {
       const std::string name = tiering::object_key("", catalog.topic(), key, segment);
-      if (!exists || !segment.is_readable() || segment.next <= start)
+      // An unfinished upload stays until it is replaced (U6). That takes a roll of the leader's
+      // active segment, which may have been created in the future.
+      const bool awaits_roll = plan_.faults.clock && segment.next > active &&
+                               segment.state == tiering::SegmentState::copy_started;
+      if (!exists || !(segment.is_readable() || awaits_roll) || segment.next <= start)
         return fmt::format("the segment {} is not deleted", name);
       for (const auto suffix :
            {tiering::log_suffix, tiering::indexes_suffix, tiering::manifest_suffix})
-        listed.insert(name + std::string(suffix));
+        (awaits_roll ? unfinished : listed).insert(name + std::string(suffix));
     }
   }
   for (const auto& [key, object] : bucket_->objects()) {
-    if (listed.erase(key) == 0 && !SimBucket::is_owner_mark(key))
+    if (listed.erase(key) == 0 && !unfinished.contains(key) && !SimBucket::is_owner_mark(key))
       return fmt::format("the object {} has leaked", key);
   }
   if (!listed.empty()) return fmt::format("the object {} is missing", *listed.begin());
