@@ -10,10 +10,6 @@
 namespace cairn::runtime::prefetch_test {
 namespace {
 
-std::ptrdiff_t open_descriptors() {
-  return std::ranges::distance(std::filesystem::directory_iterator("/proc/self/fd"));
-}
-
 bool wants_all(std::string_view) { return true; }
 
 Task<> prefetch_each_kind_of_path(testing::Seams& seams) {
@@ -25,11 +21,11 @@ Task<> prefetch_each_kind_of_path(testing::Seams& seams) {
   std::vector<std::string> paths(1, folder);
   for (const char* name : {"/file", "/link", "/pipe", "/missing"}) paths.push_back(folder + name);
 
-  const std::ptrdiff_t before = open_descriptors();
+  const double before = asio::process_usage().open_files;
   co_await seams.disk.prefetch(paths, nullptr);
-  EXPECT_EQ(open_descriptors(), before);
+  EXPECT_EQ(asio::process_usage().open_files, before);
   co_await seams.disk.prefetch(paths, wants_all);
-  EXPECT_EQ(open_descriptors(), before);
+  EXPECT_EQ(asio::process_usage().open_files, before);
 }
 
 }  // namespace
