@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Three nodes, each a broker and controller with its own volume. In the repository's root, compose.yaml includes this file:
 #
-#   docker compose up --build --detach
+#   docker compose up --build --wait
 #   docker compose exec broker-1 cairn topic create orders --partitions 3
 #
 # Clients on the host connect to 127.0.0.1:9092, 127.0.0.1:9094 and 127.0.0.1:9096 (listener EXTERNAL).
