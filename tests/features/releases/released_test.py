@@ -34,7 +34,18 @@ def print_with_statement(text, **options):
     print(text.replace("\\n", " ") + (f" @ {frames[-1].line}" if frames else ""), **options)
 test.print = print_with_statement
 """
-# A few released checks limit the elapsed time, and those with ends_soon() expect a command to have started after half a second.
+# The released test signals a command half a second after its start, which may be before the command has set its handler.
+WITH_SIGNAL_HANDLER = """
+import pathlib, re, signal
+def catches(process, signal_):
+    status = pathlib.Path(f"/proc/{process.pid}/status").read_text()
+    return int(re.search(r"SigCgt:\\s*(\\w+)", status)[1], 16) >> (signal_ - 1) & 1
+def ends_soon(process, signal_=signal.SIGINT, released=test.ends_soon):
+    test.wait_until(lambda: process.poll() is not None or catches(process, signal_), 30, "a signal handler")
+    return released(process, signal_)
+test.ends_soon = ends_soon
+"""
+# A few released checks limit the elapsed time. One with ends_soon() must signal `consume` while it still looks for its topic.
 # The last pattern's message is the command's output, which must be empty.
 TIME_LIMITS = re.compile(r"FAILED \w+: (TimeoutExpired .*|AssertionError .* @ assert (best|took|(0\.8 < )?time\.monotonic\(\) - began) < .*"
                          r"|AssertionError  @ assert ends_soon\(.*\)\[0\] == 1"
@@ -79,7 +90,7 @@ def linked_build(folder):
 
 def check_as_script(folder, commit):
     left_out = "".join(f"test.{name} = None\n" for name in CHANGED.get(commit, ()))
-    script = f"{WITH_STATEMENTS}{left_out}test.main()\n"
+    script = f"{WITH_STATEMENTS}{WITH_SIGNAL_HANDLER}{left_out}test.main()\n"
     done = subprocess.run([sys.executable, "-c", script], cwd=folder / "tests/integration", text=True, capture_output=True,
                           timeout=5 * WAIT_SECONDS, env={**os.environ, "CAIRN_BUILD": str(linked_build(folder))})
     failed = [line for line in done.stdout.splitlines() if line.startswith("FAILED")]
