@@ -5,6 +5,7 @@
 #include <bit>
 
 #include <cairn/log/index.hpp>
+#include <cairn/storage/log_tiers.hpp>
 
 #include "cleaner_stage.hpp"
 #include "corruption_stage.hpp"
@@ -320,6 +321,8 @@ TEST(TimeIndex, with_a_lowered_last_timestamp_expires_no_segment_SEG10) {
   store_big_endian(content.data(), timestamp ^ std::bit_floor(timestamp));
   stage.machine().damage(index, content);
   stage.log()->set_high_watermark(Offset(3));
+  // Local retention of a tiered log decides by this, without the scan that precedes a deletion.
+  EXPECT_EQ(stage.run(PartitionLog::Tiers(*stage.log()).expired_end()), Offset(0));
   EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
 }
 
@@ -374,6 +377,24 @@ void expect_no_loss_after_any_crash(Prepare prepare, Operation operation) {
 TEST(NoLostSegment, after_a_crash_of_retention_SEG2) {
   expect_no_loss_after_any_crash([](Stage& stage) { stage.options.retention.retention_ms = 1; },
                                  [](Stage& stage) { return stage.log()->delete_old_segments(); });
+}
+
+// Once the *.deleted files are gone, only the leader epochs show that retention took the segments.
+TEST(NoLostSegment, after_a_crash_that_follows_the_removal_of_expired_files_SEG2) {
+  Stage stage;
+  stage.options.retention.retention_ms = 1;
+  stage.options.file_delete_delay = std::chrono::milliseconds(0);
+  ASSERT_TRUE(stage.open());
+  fill(stage, stage.log());
+  ASSERT_GT(stage.run(stage.log()->delete_old_segments()).value(), 0U);
+  const Offset start = stage.log()->log_start();
+  stage.run(stage.environment().deletes.remove_due());
+  ASSERT_FALSE(stage.machine().content("/data/topic-0/00000000000000000000.log.deleted"));
+  stage.kill();
+  stage.boot();
+  ASSERT_TRUE(stage.open());
+  EXPECT_FALSE(stage.log()->damage().first_corrupt());
+  EXPECT_EQ(stage.log()->log_start(), start);
 }
 
 TEST(NoLostSegment, after_a_crash_of_the_cleaner_SEG6) {

@@ -233,7 +233,15 @@ TEST(Recovery, believes_no_index_that_leads_behind_its_segment_L30) {
   EXPECT_EQ(record::BatchView::trusted(slice->records.view()).last_offset(), Offset(7));
 }
 
-/// A read rebuilds an index that misleads it, but a truncation has only this check.
+/// Reads and truncations confirm the entry that they use, but a search by time does not.
+TEST(Recovery, searches_by_no_index_that_points_beyond_its_segment_L30) {
+  Stage stage;
+  ASSERT_NO_FATAL_FAILURE(reopen_with_index_beyond_segment(stage));
+  const auto hit = stage.run(stage.log()->offset_for_timestamp(104, ReadBound::log_end));
+  ASSERT_TRUE(hit && *hit);
+  EXPECT_EQ((*hit)->offset, Offset(7));
+}
+
 TEST(Recovery, truncates_by_no_index_that_points_beyond_its_segment_L30) {
   Stage stage;
   ASSERT_NO_FATAL_FAILURE(reopen_with_index_beyond_segment(stage));
