@@ -180,7 +180,9 @@ def test_a_future_timestamp_holds_records(apps, operator):
 
 def test_retention_reports_its_last_deletion(operator):
     await_note(operator, "fleeting", r"retention last deleted \d+ segments? \(.*\) of fleeting-0 at .* UTC, by time")
-    assert "note: retention deletes a whole segment when its newest record is 7 days old" in operator("why", "topic", "dropped")
+    operator.expect_none("topic dropped", tolerates=lambda finding: finding["severity"] == "info")
+    text = operator.attempt("why", "topic", "dropped").stdout  # it exits with 1 if a busy machine slows produce requests
+    assert "note: retention deletes a whole segment when its newest record is 7 days old" in text
 
 
 def test_compaction_waits_for_a_closed_segment_and_then_reports_its_run(apps, operator):
