@@ -2,6 +2,7 @@
 // Findings from the brokers' recent traffic: flapping ISRs, slow produce requests and hot brokers.
 #include <algorithm>
 #include <numeric>
+#include <set>
 
 #include "examination.hpp"
 
@@ -122,6 +123,18 @@ void examine_pauses(Examination& exam) {
   }
 }
 
+std::set<BrokerId> followers_of(const Examination& exam, BrokerId leader) {
+  std::set<BrokerId> followers;
+  for (const client::TopicMetadata& topic : exam.facts.status.topics) {
+    for (const client::PartitionMetadata& partition : topic.partitions) {
+      if (partition.leader == leader)
+        followers.insert(partition.replicas.begin(), partition.replicas.end());
+    }
+  }
+  followers.erase(leader);
+  return followers;
+}
+
 void explain_slow_produce(const Examination& exam, BrokerId id, double p99_ms, Finding& finding) {
   if (explain_by_pause(exam, id, finding)) return;
   const auto flush_ms = [&](BrokerId of) {
@@ -137,8 +150,13 @@ void explain_slow_produce(const Examination& exam, BrokerId id, double p99_ms, F
   }
   const bool waits =
       highest(latest_traffic(exam.report(id)), &status::Traffic::produce_wait_p99_ms) >= p99_ms / 2;
+  if (!waits) {
+    finding.cause = "unknown: it does not wait for flushes or followers; check its CPU usage";
+    return;
+  }
+  const std::set<BrokerId> followers = followers_of(exam, id);
   for (const auto& [follower, unused] : exam.facts.brokers) {
-    if (!waits || flush_ms(follower) < enough_ms) continue;
+    if (!followers.contains(follower) || flush_ms(follower) < enough_ms) continue;
     finding.code = Code::produce_slow_follower;
     finding.cause = fmt::format("it waits for its follower, broker {}, whose p99 of flushes is {}",
                                 follower, milliseconds_text(flush_ms(follower)));
@@ -147,8 +165,9 @@ void explain_slow_produce(const Examination& exam, BrokerId id, double p99_ms, F
     return;
   }
   finding.cause =
-      waits ? "unknown: it waits for followers, but none reports slow flushes; check the network"
-            : "unknown: it does not wait for flushes or followers; check its CPU usage";
+      followers.empty()
+          ? "unknown: it has no followers, and its flushes are fast; check its CPU usage"
+          : "unknown: it waits for followers, but none reports slow flushes; check the network";
 }
 
 void examine_latency(Examination& exam, BrokerId id) {

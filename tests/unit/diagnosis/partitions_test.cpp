@@ -226,6 +226,15 @@ TEST_F(PartitionCauses, produce_waits_for_a_follower) {
   expect(Code::produce_slow_follower, "broker 3");
 }
 
+TEST_F(PartitionCauses, a_broker_without_followers_waits_for_no_other_broker) {
+  for (const std::size_t index : {0U, 1U, 2U})
+    partition(index).replicas = partition(index).isr = {partition(index).leader};
+  facts.status.min_isr["orders"] = 1;
+  traffic(1, {.produce_p99_ms = 800, .produce_wait_p99_ms = 790, .flush_p99_ms = 2});
+  traffic(3, {.flush_p99_ms = 700});
+  expect(Code::produce_slow, "it has no followers");
+}
+
 TEST_F(PartitionCauses, produce_waits_for_request_memory) {
   happen(1, {.code = event_code::request_memory, .count = 50});
   expect(Code::produce_slow_memory, "queued.max.request.bytes");
