@@ -180,7 +180,7 @@ def test_a_future_timestamp_holds_records(apps, operator):
 
 def test_retention_reports_its_last_deletion(operator):
     await_note(operator, "fleeting", r"retention last deleted \d+ segments? \(.*\) of fleeting-0 at .* UTC, by time")
-    operator.expect_none("topic dropped", tolerates=lambda finding: finding["severity"] == "info")
+    assert operator.expect_none("topic dropped", tolerates=lambda finding: finding["severity"] == "info")["complete"]
     text = operator.attempt("why", "topic", "dropped").stdout  # it exits with 1 if a busy machine slows produce requests
     assert "note: retention deletes a whole segment when its newest record is 7 days old" in text
 
