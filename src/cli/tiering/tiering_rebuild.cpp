@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <cairn/config/remote_storage.hpp>
+#include <cairn/protocol/messages/metadata.hpp>
 #include <cairn/survey/surveyor.hpp>
 
 #include "core/output.hpp"
@@ -73,17 +74,55 @@ bool is_rebuilt(const status::TieredPartition& one, std::string_view order) {
   return one.rebuild_order == order && one.rebuild_error.empty();
 }
 
+/// One broker may lack a topic because its metadata lags, so every broker must confirm a deletion.
+runtime::Task<bool> is_deleted(client::Cluster& cluster, std::string topic) {
+  protocol::MetadataRequest request;
+  request.topics.emplace().emplace_back().name = std::move(topic);
+  request.allow_auto_topic_creation = false;
+  const Instant deadline = cluster.now() + std::chrono::seconds(5);
+  if (!co_await cluster.refresh(deadline)) co_return false;
+  const auto brokers = cluster.metadata().brokers();
+  for (const auto& [id, broker] : brokers) {
+    const auto response = co_await cluster.call(id, client::Channel::control, request, deadline);
+    if (!response || response->topics.empty() ||
+        response->topics.front().error_code != ErrorCode::unknown_topic_or_partition)
+      co_return false;
+  }
+  co_return !brokers.empty();
+}
+
+/// Makes the topic a problem, so that it is described again. Every topic has the partition 0.
+void note_undescribed(const client::TopicMetadata& topic, std::string_view order,
+                      RebuildReports& reports) {
+  const std::string reason =
+      topic.error == ErrorCode::none ? "it has no partitions" : to_string(topic.error);
+  auto one = reports.try_emplace({topic.name, PartitionIndex(0)}).first;
+  for (; one != reports.end() && one->first.topic == topic.name; ++one) {
+    if (order.empty() || !is_rebuilt(one->second, order))
+      one->second.rebuild_error = "the topic cannot be described: " + reason;
+  }
+}
+
 /// Keeps the reports of the partitions that are done, because their leaders may change.
 runtime::Task<Result<>> update_reports(client::Admin& admin, std::vector<std::string> names,
                                        std::string order, RebuildReports& reports) {
   if (names.empty()) co_return Result<>();
   CO_TRY(const auto topics, co_await admin.describe_topics(std::move(names)));
   for (const client::TopicMetadata& topic : topics) {
-    if (topic.error == ErrorCode::unknown_topic_or_partition) {  // it was deleted meanwhile
-      std::erase_if(reports, [&](const auto& one) { return one.first.topic == topic.name; });
-    } else if (topic.partitions.empty()) {
-      co_return fail(topic.error, "a tiered topic cannot be described",
-                     fmt::format("the topic {} cannot be described", topic.name));
+    if (topic.error == ErrorCode::unknown_topic_or_partition) {
+      const bool is_gone = co_await is_deleted(admin.cluster(), topic.name);
+      if (is_gone) {
+        std::erase_if(reports, [&](const auto& one) { return one.first.topic == topic.name; });
+        continue;
+      }
+    }
+    if (topic.partitions.empty()) {
+      if (topic.error != ErrorCode::none && !is_retriable(topic.error)) {
+        co_return fail(topic.error, "a tiered topic cannot be described",
+                       fmt::format("the topic {} cannot be described", topic.name));
+      }
+      note_undescribed(topic, order, reports);
+      continue;
     }
     auto tiers = co_await survey::query_tiers(admin.cluster(), topic);
     for (const client::PartitionMetadata& partition : topic.partitions) {
