@@ -108,7 +108,6 @@ constexpr std::array all_mutants{
     Mutant{"L28", RunKind::storage, "a new segment's name is flushed before it counts"},
     Mutant{"L28-rename", RunKind::storage, "a file is flushed before it takes another's name"},
     Mutant{"L29", RunKind::storage, "the clean marker goes before anything is loaded"},
-    Mutant{"L30", RunKind::storage, "an index that points behind its segment is not believed"},
     Mutant{"L30-entry", RunKind::storage, "recovery begins at an entry only if a batch is there"},
     Mutant{"L31", RunKind::storage, "a failed flush ends the log; it is not tried again"},
     Mutant{"L32", RunKind::storage, "one change of a log at a time"},

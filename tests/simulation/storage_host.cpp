@@ -169,6 +169,11 @@ std::string StorageHost::damage(Random& random) {
       machine().damage(path, Bytes(content.size()));
       return path + " is zeros";
     default:
+      if (path.ends_with(".index") && content.size() >= 8 && random.chance(0.5)) {
+        for (std::size_t at = 7; at < content.size(); at += 8) content[at] ^= std::byte(1);
+        machine().damage(path, std::move(content));
+        return path + " points beside its batches";
+      }
       if (path.ends_with(".index") && content.size() >= 8) {
         content[content.size() - 4] = std::byte(0x7f);  // far behind the segment
         machine().damage(path, std::move(content));

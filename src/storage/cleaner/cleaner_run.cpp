@@ -223,11 +223,8 @@ runtime::Task<Result<>> CleaningRun::collect_keys(log::CleaningRange range) {
     const Offset end =
         i + 1 < segments_.size() ? segments_[i + 1]->base_offset : range.first_uncleanable;
     if (end <= range.first_dirty) continue;
-    std::uint64_t position = 0;
-    if (segment->base_offset < range.first_dirty) {
-      CO_TRY(const auto indexes, co_await segment->indexes(directory_));
-      position = indexes->offsets.lookup(range.first_dirty).position;
-    }
+    CO_TRY(const std::uint64_t position,
+           co_await segment->position_for_offset(directory_, range.first_dirty));
     CO_TRY(const bool room, co_await collect_segment(segment, position, keys));
     if (!room) break;
     keys.reach(end);

@@ -20,21 +20,6 @@ namespace {
 constexpr FileKind segment_files[] = {FileKind::segment, FileKind::offset_index,
                                       FileKind::time_index, FileKind::transaction_index};
 
-/// The index entry at or below `offset`, or the segment's start if no such batch lies there. A walk
-/// from a wrong position would find nothing to truncate.
-runtime::Task<Result<log::OffsetPosition>> confirmed_entry(Environment& environment,
-                                                           std::string directory, Segment& segment,
-                                                           Offset offset) {
-  CO_TRY(const auto indexes, co_await segment.indexes(directory));
-  const log::OffsetPosition entry = indexes->offsets.lookup(offset);
-  if (entry.position == 0) co_return entry;
-  CO_TRY(auto file, co_await segment.file(directory));
-  SegmentWalk walk(environment, std::move(file), segment.base_offset, entry.position, segment.size);
-  CO_TRY(const auto batch, co_await walk.next_whole());
-  if (batch && batch->base_offset() <= entry.offset) co_return entry;
-  co_return log::OffsetPosition{segment.base_offset, 0};
-}
-
 }  // namespace
 
 std::int64_t LogFiles::first_segment_timestamp() const {
@@ -104,10 +89,10 @@ runtime::Task<Result<Offset>> LogFiles::cut_from(Offset offset) {
   Segment& segment = active();
   segment.rolled = false;
   CO_TRY(co_await remove_missing_marker(environment_.disk, *this, segment));
-  CO_TRY(const log::OffsetPosition near,
-         co_await confirmed_entry(environment_, directory_, segment, offset));
+  CO_TRY(co_await segment.indexes(directory_));  // for Segment::truncate()
+  CO_TRY(std::uint64_t begin, co_await segment.position_for_offset(directory_, offset));
   CO_TRY(auto file, co_await segment.file(directory_));
-  std::uint64_t begin = near.position, cut = segment.size;
+  std::uint64_t cut = segment.size;
   Offset end = offset;
   bool more = true;
   // A walk cannot pass corrupt bytes, and a truncation inside them removes them all.

@@ -82,11 +82,7 @@ runtime::Task<Result<>> LogFiles::replay(log::ProducerState& producers, Offset f
   for (std::size_t i = index_of(from); from < end && i < segments_.size(); ++i) {
     const std::shared_ptr<Segment> segment = segments_[i];
     if (segment->base_offset >= end) break;
-    std::uint64_t position = 0;
-    if (from > segment->base_offset) {
-      CO_TRY(const auto indexes, co_await segment->indexes(directory_));
-      position = indexes->offsets.lookup(from).position;
-    }
+    CO_TRY(const std::uint64_t position, co_await segment->position_for_offset(directory_, from));
     CO_TRY(co_await for_valid_batches(environment_, directory_, segment, position, apply));
   }
   producers.set_end_offset(end);

@@ -272,9 +272,8 @@ std::unexpected<Error> LogReader::failed(const Error& error) {
 
 runtime::Task<Result<std::optional<TimestampHit>>> LogReader::search(
     std::shared_ptr<Segment> segment, std::int64_t timestamp, Offset bound) {
-  CO_TRY(const auto indexes, co_await segment->indexes(files_.directory()));
-  const log::TimestampOffset near = indexes->times.lookup(timestamp);
-  const std::uint64_t from = indexes->offsets.lookup(near.offset).position;
+  CO_TRY(const std::uint64_t from,
+         co_await segment->position_for_time(files_.directory(), timestamp));
   CO_TRY(auto file, co_await segment->file(files_.directory()));
   SegmentWalk walk(environment_, std::move(file), segment->base_offset, from, segment->size);
   const std::uint32_t patches = log_.damage().patches();
@@ -293,6 +292,7 @@ runtime::Task<Result<std::optional<TimestampHit>>> LogReader::search(
     if (batch->base_offset() >= bound) break;
     CO_TRY(hit, first_in(*batch, timestamp, log_.log_start()));
   }
+  if (cut_meanwhile()) co_return fail(ErrorCode::offset_not_available, "cut");
   if (is_suspect) {
     CO_TRY(co_await check_whole(segment));
     if (patches != log_.damage().patches())

@@ -307,8 +307,8 @@ runtime::Task<Result<>> Segment::truncate(const std::string& directory, std::uin
     }
   }
   // Batches behind the last time index entry may have larger timestamps.
-  const auto last = indexes_->offsets.last();
-  CO_TRY(co_await raise_max_timestamp(directory, last ? last->position : 0));
+  CO_TRY(const std::uint64_t last, co_await position_for_offset(directory, end));
+  CO_TRY(co_await raise_max_timestamp(directory, last));
   max_timestamp_known = true;
   co_return Result<>();
 }

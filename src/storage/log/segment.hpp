@@ -66,6 +66,11 @@ struct SegmentDamage {
   std::uint64_t doubtful_bytes = 0;  // at its end; they do not count for retention.bytes
 };
 
+struct TimedBatch {
+  std::uint64_t position = 0;
+  log::TimestampOffset largest;  // its largest timestamp and its last offset
+};
+
 class Segment {
  public:
   Segment(Environment& environment, Offset base_offset, std::uint64_t size)
@@ -131,11 +136,22 @@ class Segment {
   /// `enough` is compared with its batch.
   runtime::Task<Result<std::int64_t>> age_timestamp(
       const std::string& directory, std::int64_t enough = std::numeric_limits<std::int64_t>::max());
-  /// Fails if the offset index has no valid last entry.
-  runtime::Task<Result<std::uint64_t>> last_indexed_position(std::string directory);
   /// The first batch's timestamp, for the roll by time; nothing while empty.
   runtime::Task<Result<std::optional<std::int64_t>>> first_batch_timestamp(
       const std::string& directory);
+
+  /// Whether a valid batch begins at the entry's position, at or below the entry's offset.
+  runtime::Task<Result<bool>> confirms(std::string directory, log::OffsetPosition entry);
+  /// Fails if the offset index has no valid last entry.
+  runtime::Task<Result<std::uint64_t>> last_indexed_position(std::string directory);
+  /// Of a batch at or before the one that holds `offset`; 0 if the offset index is wrong there.
+  runtime::Task<Result<std::uint64_t>> position_for_offset(std::string directory, Offset offset);
+  /// Of a batch before which all records are older than `timestamp`; 0 if the time index is wrong
+  /// there.
+  runtime::Task<Result<std::uint64_t>> position_for_time(std::string directory,
+                                                         std::int64_t timestamp);
+  /// The first batch that ends at or after `offset`. Nothing if there is none, or if it is corrupt.
+  runtime::Task<Result<std::optional<TimedBatch>>> batch_at(std::string directory, Offset offset);
 
   std::string path(const std::string& directory, log::FileKind kind,
                    log::FileState state = log::FileState::live) const {
@@ -182,6 +198,7 @@ class Segment {
   runtime::Task<Result<>> read_aborted(std::string directory, SegmentIndexes& into);
   runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> rebuild_indexes(std::string directory);
   runtime::Task<Result<>> find_indexed_timestamp(const std::string& directory);
+  runtime::Task<Result<log::OffsetPosition>> last_indexed_offset(std::string directory);
   runtime::Task<Result<log::TimestampOffset>> last_indexed_time(std::string directory);
   runtime::Task<Result<>> look_behind_time_index(const std::string& directory);
   runtime::Task<Result<>> raise_max_timestamp(const std::string& directory, std::uint64_t from);

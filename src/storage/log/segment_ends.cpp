@@ -60,11 +60,11 @@ bool needs_age_check(const PartitionLog& log, const Segment& segment) {
 runtime::Task<Result<>> check_segment_age(PartitionLog& log, std::shared_ptr<Segment> segment) {
   const std::uint64_t generation = log.generation();
   const std::string directory = log.files().directory();
-  CO_TRY(const auto indexes, co_await segment->indexes(directory));
-  CO_TRY(auto file, co_await segment->file(directory));
   log::TimestampOffset largest = segment->max_timestamp;
-  SegmentWalk walk(log.environment(), std::move(file), segment->base_offset,
-                   indexes->offsets.lookup(largest.offset).position, segment->size);
+  CO_TRY(const std::uint64_t from,
+         co_await segment->position_for_offset(directory, largest.offset));
+  CO_TRY(auto file, co_await segment->file(directory));
+  SegmentWalk walk(log.environment(), std::move(file), segment->base_offset, from, segment->size);
   walk.read_behind();
   for (bool more = true; more;) {
     while (const auto batch = walk.next()) {

@@ -34,39 +34,16 @@ runtime::Task<Result<>> Segment::look_behind_time_index(const std::string& direc
   if (end_checked_ || size == 0) co_return Result<>();
   const log::TimestampOffset indexed = max_timestamp;
   auto position = co_await last_indexed_position(directory);
-  if (!position) {
-    CO_TRY(const auto held, co_await indexes(directory));
-    const auto last = held->offsets.last();
-    position = last ? last->position : 0;
-  }
-  CO_TRY(co_await raise_max_timestamp(directory, *position));
+  if (!position) position = co_await position_for_offset(directory, Offset(INT64_MAX));
+  CO_TRY(const std::uint64_t last, std::move(position));
+  CO_TRY(co_await raise_max_timestamp(directory, last));
   if (max_timestamp.timestamp > indexed.timestamp) {
-    CO_TRY(const auto held, co_await indexes(directory));
-    CO_TRY(co_await raise_max_timestamp(directory, held->offsets.lookup(indexed.offset).position));
+    CO_TRY(const std::uint64_t from, co_await position_for_offset(directory, indexed.offset));
+    CO_TRY(co_await raise_max_timestamp(directory, from));
   }
   if (gone()) co_return replaced();
   end_checked_ = true;
   co_return Result<>();
-}
-
-/// From the end of the offset index.
-runtime::Task<Result<std::uint64_t>> Segment::last_indexed_position(std::string directory) {
-  if (indexes_ && rolled)
-    co_return indexes_->offsets.last().value_or(log::OffsetPosition()).position;
-  std::string name = path(directory, FileKind::offset_index);
-  CO_TRY(auto index_file,
-         co_await environment_.disk.open(std::move(name), runtime::OpenMode::read));
-  CO_TRY(const std::uint64_t end, co_await index_file->size());
-  std::byte entry[log::OffsetIndex::entry_size];
-  const std::uint64_t from = end - std::min<std::uint64_t>(end, sizeof entry);
-  const MutableBytes into(entry);
-  CO_TRY(const std::size_t got, co_await index_file->read_at(from, into));
-  CO_TRY(const auto offsets, log::OffsetIndex::decode(base_offset, BytesView(into).first(got)));
-  const auto last = offsets.last();
-  if (!last || last->position >= size) {
-    co_return fail(ErrorCode::corrupt_message, "the offset index has no valid last entry");
-  }
-  co_return last->position;
 }
 
 /// From the end of the time index. Retention asks every segment once after a start, and all their
@@ -93,7 +70,7 @@ runtime::Task<Result<std::int64_t>> Segment::age_timestamp(const std::string& di
   if (max_timestamp.timestamp < enough) {
     const bool had_indexes = has_indexes();
     if (enough < std::numeric_limits<std::int64_t>::max() && !damage.is_age_confirmed) {
-      CO_TRY(co_await confirm_largest_timestamp(environment_, *this, directory));
+      CO_TRY(co_await confirm_largest_timestamp(*this, directory));
       damage.is_age_confirmed = rolled;
     }
     CO_TRY(co_await look_behind_time_index(directory));

@@ -17,9 +17,10 @@ runtime::Task<Result<>> check_time_index_end(Environment& environment, Segment& 
   const log::TimestampOffset last = indexes.times.last();
   if (!has_doubtful_offset(segment, last)) co_return Result<>();
   const log::OffsetPosition indexed = indexes.offsets.lookup(last.offset);
+  CO_TRY(const bool is_right, co_await segment.confirms(directory, indexed));
   CO_TRY(auto file, co_await segment.file(directory));
-  SegmentWalk walk(environment, std::move(file), segment.base_offset, indexed.position,
-                   segment.size);
+  SegmentWalk walk(environment, std::move(file), segment.base_offset,
+                   is_right ? indexed.position : 0, segment.size);
   for (bool more = true; more;) {
     while (const auto batch = walk.next()) {
       if (batch->last_offset() >= last.offset) co_return Result<>();
@@ -31,21 +32,11 @@ runtime::Task<Result<>> check_time_index_end(Environment& environment, Segment& 
   co_return fail(ErrorCode::corrupt_message, "the time index points beyond the segment");
 }
 
-runtime::Task<Result<>> confirm_largest_timestamp(Environment& environment, Segment& segment,
-                                                  std::string directory) {
+runtime::Task<Result<>> confirm_largest_timestamp(Segment& segment, std::string directory) {
   if (segment.size == 0 || MUTANT("SEG10")) co_return Result<>();
-  CO_TRY(const auto indexes, co_await segment.indexes(directory));
-  const Offset named = segment.max_timestamp.offset;
-  CO_TRY(auto file, co_await segment.file(directory));
-  SegmentWalk walk(environment, std::move(file), segment.base_offset,
-                   indexes->offsets.lookup(named).position, segment.size);
-  CO_TRY(auto batch, co_await walk.next_whole());
-  while (batch && batch->last_offset() < named) {
-    CO_TRY(batch, co_await walk.next_whole());
-  }
-  if (batch && batch->crc_matches() && batch->max_timestamp() > segment.max_timestamp.timestamp) {
-    segment.max_timestamp = {batch->max_timestamp(), batch->last_offset()};
-  }
+  CO_TRY(const auto batch, co_await segment.batch_at(directory, segment.max_timestamp.offset));
+  if (batch && batch->largest.timestamp > segment.max_timestamp.timestamp)
+    segment.max_timestamp = batch->largest;
   co_return Result<>();
 }
 

@@ -15,7 +15,6 @@ runtime::Task<Result<>> check_time_index_end(Environment& environment, Segment& 
                                              std::string directory, const SegmentIndexes& indexes);
 /// Raises the segment's largest timestamp to that of the batch which it names. A flipped bit in the
 /// time index would otherwise make retention delete the segment early.
-runtime::Task<Result<>> confirm_largest_timestamp(Environment& environment, Segment& segment,
-                                                  std::string directory);
+runtime::Task<Result<>> confirm_largest_timestamp(Segment& segment, std::string directory);
 
 }  // namespace cairn::storage

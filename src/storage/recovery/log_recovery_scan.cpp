@@ -281,7 +281,8 @@ runtime::Task<Result<>> LogRecovery::restore_times(std::shared_ptr<Segment> segm
   CO_TRY(const auto indexes, co_await segment->indexes(files_.directory()));
   CO_TRY(auto file, co_await segment->file(files_.directory()));
   log::TimestampOffset& largest = segment->max_timestamp;
-  const std::uint64_t from = indexes->offsets.lookup(largest.offset).position;
+  CO_TRY(const std::uint64_t from,
+         co_await segment->position_for_offset(files_.directory(), largest.offset));
   SegmentWalk walk(environment_, std::move(file), segment->base_offset, from, end);
   bool more = true;
   while (more) {

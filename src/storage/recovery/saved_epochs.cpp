@@ -19,11 +19,8 @@ runtime::Task<Result<std::optional<log::EpochEntry>>> first_batch_from(Environme
   for (std::size_t i = files.index_of(start); i < files.segments().size(); ++i) {
     const std::shared_ptr<Segment> segment = files.segments()[i];
     if (segment->size == 0) continue;
-    std::uint64_t position = 0;
-    if (segment->base_offset < start) {
-      CO_TRY(const auto indexes, co_await segment->indexes(files.directory()));
-      position = indexes->offsets.lookup(start).position;
-    }
+    CO_TRY(const std::uint64_t position,
+           co_await segment->position_for_offset(files.directory(), start));
     CO_TRY(auto file, co_await segment->file(files.directory()));
     SegmentWalk walk(environment, std::move(file), segment->base_offset, position, segment->size);
     CO_TRY(auto batch, co_await walk.next_whole());

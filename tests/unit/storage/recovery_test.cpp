@@ -233,7 +233,16 @@ TEST(Recovery, believes_no_index_that_leads_behind_its_segment_L30) {
   EXPECT_EQ(record::BatchView::trusted(slice->records.view()).last_offset(), Offset(7));
 }
 
-/// Reads and truncations confirm the entry that they use, but a search by time does not.
+TEST(Recovery, replaces_an_index_that_points_beyond_its_segment_L30) {
+  Stage stage;
+  ASSERT_NO_FATAL_FAILURE(reopen_with_index_beyond_segment(stage));
+  const std::string index = "/data/topic-0/00000000000000000000.index";
+  const auto wrong = stage.machine().content(index);
+  ASSERT_TRUE(stage.run(stage.log()->offset_for_timestamp(104, ReadBound::log_end)));
+  ASSERT_TRUE(stage.run(stage.log()->spill_indexes()));
+  EXPECT_NE(stage.machine().content(index), wrong);
+}
+
 TEST(Recovery, searches_by_no_index_that_points_beyond_its_segment_L30) {
   Stage stage;
   ASSERT_NO_FATAL_FAILURE(reopen_with_index_beyond_segment(stage));

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// Index entries that are wrong, but in order and within their segment, so that the file decodes.
+#include <array>
+#include <bit>
+
+#include <cairn/log/index.hpp>
+
+#include "stage.hpp"
+
+namespace cairn::storage::testing {
+namespace {
+
+constexpr const char* first_offset_index = "/data/topic-0/00000000000000000000.index";
+constexpr const char* first_time_index = "/data/topic-0/00000000000000000000.timeindex";
+
+/// Some timestamps repeat, and some fall. The last one is in a second segment.
+constexpr std::array<std::int64_t, 13> timestamps_by_offset{100, 104, 104, 104, 109, 102, 111,
+                                                            111, 118, 103, 120, 125, 130};
+
+void write_two_segments(Stage& stage) {
+  stage.options.index_interval_bytes = 300;
+  ASSERT_TRUE(stage.open());
+  for (const std::int64_t timestamp : timestamps_by_offset) {
+    if (timestamp == timestamps_by_offset.back()) ASSERT_TRUE(stage.run(stage.log()->roll()));
+    // With 256 bytes in a batch, a flipped bit can move an entry to another batch.
+    ASSERT_TRUE(stage.append(make_batch({.value_size = 186, .timestamp = timestamp})));
+  }
+  ASSERT_EQ(stage.log()->files().size(), 256 * timestamps_by_offset.size());
+  stage.reopen();
+}
+
+/// Each search begins with a fresh start, because an earlier one may have rebuilt the indexes.
+void expect_exact_searches(Stage& stage, const char* path, const Bytes& content) {
+  for (const std::int64_t time : {100, 104, 105, 111, 112, 119, 125, 126}) {
+    stage.reopen();
+    stage.machine().damage(path, content);
+    const auto* first =
+        std::ranges::find_if(timestamps_by_offset, [&](std::int64_t one) { return one >= time; });
+    const auto hit = stage.run(stage.log()->offset_for_timestamp(time, ReadBound::log_end));
+    ASSERT_TRUE(hit && *hit) << time;
+    ASSERT_EQ((*hit)->offset, Offset(first - timestamps_by_offset.begin())) << time;
+  }
+}
+
+/// Flips each of the lowest `bits` bits of the fields that end at `field_ends` in every entry.
+void expect_exact_searches_after_flips(const char* path, std::size_t entry_size,
+                                       std::array<std::size_t, 2> field_ends, std::size_t bits) {
+  Stage stage;
+  ASSERT_NO_FATAL_FAILURE(write_two_segments(stage));
+  const Bytes intact = stage.machine().content(path).value();
+  ASSERT_GE(intact.size(), 4 * entry_size);
+  for (std::size_t entry = 0; entry < intact.size(); entry += entry_size) {
+    for (const std::size_t end : field_ends) {
+      for (std::size_t bit = 0; bit < bits; ++bit) {
+        const std::size_t at = entry + end - 1 - bit / 8;
+        Bytes content = intact;
+        content[at] ^= std::byte{1} << bit % 8;
+        ASSERT_NO_FATAL_FAILURE(expect_exact_searches(stage, path, content))
+            << "byte " << at << ", bit " << bit % 8;
+      }
+    }
+  }
+}
+
+TEST(WrongIndex, of_offsets_misleads_no_search_by_time_L30) {
+  expect_exact_searches_after_flips(first_offset_index, log::OffsetIndex::entry_size, {4, 8}, 11);
+}
+
+TEST(WrongIndex, of_times_misleads_no_search_by_time_L30) {
+  expect_exact_searches_after_flips(first_time_index, log::TimeIndex::entry_size, {8, 12}, 5);
+}
+
+TEST(WrongIndex, of_offsets_hides_no_recent_record_from_retention_L30) {
+  Stage stage;
+  stage.options.index_interval_bytes = 1;
+  stage.options.retention.retention_ms = 3'600'000;
+  stage.options.roll.segment_ms = INT64_MAX / 2;
+  ASSERT_TRUE(stage.open());
+  const std::int64_t now = stage.environment().now_ms();
+  for (const std::int64_t time : {std::int64_t{5}, now, std::int64_t{5}, std::int64_t{5}}) {
+    ASSERT_TRUE(stage.append(make_batch({.timestamp = time})));
+  }
+  ASSERT_TRUE(stage.run(stage.log()->roll()));
+  stage.reopen();
+  Bytes times = stage.machine().content(first_time_index).value();
+  ASSERT_EQ(times.size(), log::TimeIndex::entry_size);
+  const auto largest = load_big_endian<std::uint64_t>(times.data());
+  store_big_endian(times.data(), largest ^ std::bit_floor(largest));
+  stage.machine().damage(first_time_index, times);
+  Bytes offsets = stage.machine().content(first_offset_index).value();
+  offsets[log::OffsetIndex::entry_size - 1] ^= std::byte{1};
+  stage.machine().damage(first_offset_index, offsets);
+  stage.log()->set_high_watermark(Offset(4));
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
+}
+
+}  // namespace
+}  // namespace cairn::storage::testing
