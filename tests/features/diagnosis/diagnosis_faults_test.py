@@ -396,7 +396,8 @@ def test_retention_cannot_free_a_disk(scene):
 def test_compaction_waits_for_space(scene):
     disk, cairn = scene.small_disk(1, 200 * MIB), start(scene)
     cairn("topic", "create", "orders", "-c", "cleanup.policy=compact", "-c", f"segment.bytes={110 * MIB}")
-    cairn("produce", "orders", "-K", ":", stdin=("key:" + "x" * 100_000 + "\n") * 1200)
+    # Only one record is replaced, because the cleaner makes a copy that is small enough to fit.
+    cairn("produce", "orders", "-K", ":", stdin="".join(f"{key}:{'x' * 100_000}\n" for key in (0, *range(1200))))
     for subject in ("", "topic orders"):
         finding = cairn.expect(subject, "retention_cleaner", "no space for a copy of", f"free space in {disk.root}", "tries again in")
         assert finding["summary"] == "the compaction of orders-0 on broker 1 waits for disk space"
