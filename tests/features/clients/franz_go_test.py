@@ -37,6 +37,13 @@ def kgo_tests_that_need_a_broker():
     return {name for name in need if name.startswith("Test") and name != "TestMain"}
 
 
+def failures_in(output):
+    """What the failed tests printed. Tests run in parallel, so the end of the output rarely has it."""
+    failed = set(re.findall(r"--- FAIL: (\S+)", output))
+    sections = re.findall(r"^=== \w+ +(\S+)\n((?: .*\n)+)", output, re.M)
+    return "".join(f"{name}:\n{text}" for name, text in sections if name in failed)[:8000]
+
+
 @ON_BOTH
 def test_a_go_program_works(cluster, replicas):
     need_clients(GO_CLIENT)
@@ -66,4 +73,4 @@ def test_the_kgo_tests_pass(cluster, replicas):
         print(f"{word} {len(named)}: {', '.join(named)}")
     ran = {name for _, name, _ in results}
     print(f"left out of {len(need)} that need a broker: {', '.join(sorted(need - ran))} (by {', '.join(LEFT_OUT)})")
-    assert done.returncode == 0 and ran & need, done.stdout[-8000:]
+    assert done.returncode == 0 and ran & need, failures_in(done.stdout) or done.stdout[-8000:] + done.stderr[:8000]
