@@ -87,12 +87,26 @@ void relate_to_led_topic(const Examination& exam, BrokerId id, Finding& finding)
   if (leads) finding.related.push_back(exam.question.subject);
 }
 
+std::set<BrokerId> followers_of(const Examination& exam, BrokerId leader) {
+  std::set<BrokerId> followers;
+  for (const client::TopicMetadata& topic : exam.facts.status.topics) {
+    for (const client::PartitionMetadata& partition : topic.partitions) {
+      if (partition.leader == leader)
+        followers.insert(partition.replicas.begin(), partition.replicas.end());
+    }
+  }
+  followers.erase(leader);
+  return followers;
+}
+
 /// Every request and flush in progress lasts as long as a pause of its broker or of a follower.
 bool explain_by_pause(const Examination& exam, BrokerId id, Finding& finding) {
   constexpr std::chrono::seconds span_of_latest_traffic(40);
+  const std::set<BrokerId> followers = followers_of(exam, id);
   const ReportedEvent* pause = nullptr;
   for (const ReportedEvent* event : exam.events(EventKind::node, span_of_latest_traffic)) {
-    if (event->code == event_code::stalled && (pause == nullptr || event->reported_by == id))
+    if (event->code != event_code::stalled) continue;
+    if (event->reported_by == id || (pause == nullptr && followers.contains(event->reported_by)))
       pause = event;
   }
   const auto is_slow = [](const auto& one) { return one.state == log::DiskState::slow; };
@@ -121,18 +135,6 @@ void examine_pauses(Examination& exam) {
               .since = event->first,
               .next_command = "cairn cluster health"});
   }
-}
-
-std::set<BrokerId> followers_of(const Examination& exam, BrokerId leader) {
-  std::set<BrokerId> followers;
-  for (const client::TopicMetadata& topic : exam.facts.status.topics) {
-    for (const client::PartitionMetadata& partition : topic.partitions) {
-      if (partition.leader == leader)
-        followers.insert(partition.replicas.begin(), partition.replicas.end());
-    }
-  }
-  followers.erase(leader);
-  return followers;
 }
 
 void explain_slow_produce(const Examination& exam, BrokerId id, double p99_ms, Finding& finding) {

@@ -232,6 +232,8 @@ TEST_F(PartitionCauses, a_broker_without_followers_waits_for_no_other_broker) {
   facts.status.min_isr["orders"] = 1;
   traffic(1, {.produce_p99_ms = 800, .produce_wait_p99_ms = 790, .flush_p99_ms = 2});
   traffic(3, {.flush_p99_ms = 700});
+  report(1).traffic.resize(3);
+  happen(3, {.code = event_code::stalled, .detail = "800 ms", .count = 1});
   expect(Code::produce_slow, "it has no followers");
 }
 
