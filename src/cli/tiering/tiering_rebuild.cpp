@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include <cairn/config/remote_storage.hpp>
-#include <cairn/protocol/messages/metadata.hpp>
 #include <cairn/survey/surveyor.hpp>
 
+#include "broker_views.hpp"
 #include "core/output.hpp"
 #include "tiering_commands.hpp"
 
@@ -46,12 +46,16 @@ runtime::Task<Result<RebuildPlan>> plan_rebuild(client::Admin& admin) {
     plan.offline =
         std::ranges::count(topic.partitions, no_broker, &client::PartitionMetadata::leader);
   }
-  if (names.empty()) co_return plan;
-  CO_TRY(const auto settings, co_await admin.describe_topic_configs(names, keys));
-  for (const auto& [name, entries] : settings) {
-    const auto found = std::ranges::find(entries, keys.front(), &client::ConfigEntry::name);
-    if (found != entries.end() && found->value == "true") plan.topics.push_back(name);
+  std::set<std::string> tiered = co_await tiered_on_any_broker(admin.cluster());
+  // Only this request fails if the user may not read a topic's settings.
+  if (!names.empty()) {
+    CO_TRY(const auto settings, co_await admin.describe_topic_configs(names, keys));
+    for (const auto& [name, entries] : settings) {
+      const auto found = std::ranges::find(entries, keys.front(), &client::ConfigEntry::name);
+      if (found != entries.end() && found->value == "true") tiered.insert(name);
+    }
   }
+  plan.topics.assign(tiered.begin(), tiered.end());
   co_return plan;
 }
 
@@ -74,23 +78,6 @@ bool is_rebuilt(const status::TieredPartition& one, std::string_view order) {
   return one.rebuild_order == order && one.rebuild_error.empty();
 }
 
-/// One broker may lack a topic because its metadata lags, so every broker must confirm a deletion.
-runtime::Task<bool> is_deleted(client::Cluster& cluster, std::string topic) {
-  protocol::MetadataRequest request;
-  request.topics.emplace().emplace_back().name = std::move(topic);
-  request.allow_auto_topic_creation = false;
-  const Instant deadline = cluster.now() + std::chrono::seconds(5);
-  if (!co_await cluster.refresh(deadline)) co_return false;
-  const auto brokers = cluster.metadata().brokers();
-  for (const auto& [id, broker] : brokers) {
-    const auto response = co_await cluster.call(id, client::Channel::control, request, deadline);
-    if (!response || response->topics.empty() ||
-        response->topics.front().error_code != ErrorCode::unknown_topic_or_partition)
-      co_return false;
-  }
-  co_return !brokers.empty();
-}
-
 /// Makes the topic a problem, so that it is described again. Every topic has the partition 0.
 void note_undescribed(const client::TopicMetadata& topic, std::string_view order,
                       RebuildReports& reports) {
@@ -110,7 +97,7 @@ runtime::Task<Result<>> update_reports(client::Admin& admin, std::vector<std::st
   CO_TRY(const auto topics, co_await admin.describe_topics(std::move(names)));
   for (const client::TopicMetadata& topic : topics) {
     if (topic.error == ErrorCode::unknown_topic_or_partition) {
-      const bool is_gone = co_await is_deleted(admin.cluster(), topic.name);
+      const bool is_gone = co_await is_unknown_to_all_brokers(admin.cluster(), topic.name);
       if (is_gone) {
         std::erase_if(reports, [&](const auto& one) { return one.first.topic == topic.name; });
         continue;
@@ -124,6 +111,11 @@ runtime::Task<Result<>> update_reports(client::Admin& admin, std::vector<std::st
       note_undescribed(topic, order, reports);
       continue;
     }
+    // A topic that is created again may have fewer partitions.
+    std::erase_if(reports, [&](const auto& one) {
+      return one.first.topic == topic.name &&
+             one.first.partition.value() >= std::ssize(topic.partitions);
+    });
     auto tiers = co_await survey::query_tiers(admin.cluster(), topic);
     for (const client::PartitionMetadata& partition : topic.partitions) {
       status::TieredPartition& known = reports[{topic.name, partition.index}];
@@ -133,7 +125,8 @@ runtime::Task<Result<>> update_reports(client::Admin& admin, std::vector<std::st
       if (known.restored_segments >= 0) continue;
       known.rebuild_error = partition.leader == no_broker
                                 ? "the partition has no leader"
-                                : "its leader does not respond, or is not Cairn 0.4.0 or later";
+                                : "its leader does not respond, does not have it as tiered, or is "
+                                  "not Cairn 0.4.0 or later";
     }
   }
   co_return Result<>();
@@ -145,6 +138,9 @@ runtime::Task<Result<>> check_order(client::Admin& admin, std::string order) {
   CO_TRY(const auto entries,
          co_await admin.describe_configs(client::ResourceKind::broker, "", std::move(keys)));
   if (!entries.empty() && entries.front().value == order) co_return Result<>();
+  const bool is_set = co_await is_set_on_any_broker(admin.cluster(),
+                                                    std::string(config::remote_rebuild_key), order);
+  if (is_set) co_return Result<>();
   co_return fail(ErrorCode::reassignment_in_progress,
                  "another `cairn tiering rebuild` has taken over; repeat this one after it");
 }
@@ -169,7 +165,7 @@ runtime::Task<Result<RebuildReports>> follow_rebuild(Session& session, const Glo
       if (topics.empty() || topics.back() != id.topic) topics.push_back(id.topic);
     }
     if (left == 0 || (left == failing && clock.now() >= deadline)) co_return reports;
-    if (clock.now() > began + std::chrono::seconds(5)) {  // every broker knows the order by then
+    if (clock.now() > began + std::chrono::seconds(5)) {  // a broker knows the order by then
       CO_TRY(co_await check_order(admin, order));
     }
     progress.show(clock.now(), fmt::format("{} left", counted(left, "partition")));

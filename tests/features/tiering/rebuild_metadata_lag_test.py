@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`cairn tiering rebuild` omits a topic only if every broker confirms that it is deleted."""
+"""`cairn tiering rebuild` while a broker's metadata lags, or a topic changes."""
 import contextlib
 import itertools
 import json
+import signal
 import socket
 import socketserver
 import struct
+import subprocess
 import threading
 
 import pytest
@@ -13,22 +15,31 @@ from tiered_topics import TieredTopic, use_store
 
 from cairn_process import free_port
 from command_line import Cli
-from wire import METADATA
+from waiting import WAIT_SECONDS, wait_until
+from wire import DESCRIBE_CONFIGS, METADATA
 
-pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(20)]
+pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(30)]
 TOPIC = "lagging"
+ORDER = "cairn.remote.storage.rebuild"
 
 
 class ForgettingRelay(socketserver.StreamRequestHandler):
-    """Makes the broker look as if it lacked the topic, each time that the server's `lacks` yields true."""
+    """Makes the broker look as if it lacked the server's `name`, each time that `lacks` yields true. That concerns the requests
+    with the API key `request`: those that contain the name, or without `is_asked` those that list everything."""
 
     def handle(self):
-        with contextlib.suppress(OSError), socket.create_connection(self.server.node) as broker, broker.makefile("rb") as responses:
+        server = self.server
+        with contextlib.suppress(OSError), socket.create_connection(server.node) as broker, broker.makefile("rb") as responses:
             while request := self.frame(self.rfile):
-                is_hidden = request[4:6] == struct.pack(">h", METADATA) and TOPIC.encode() in request and next(self.server.lacks, False)
-                name, other = TOPIC.encode(), TOPIC.upper().encode()
-                broker.sendall(request.replace(name, other) if is_hidden else request)
-                self.wfile.write(self.frame(responses).replace(other, name))
+                is_asked = server.name in request
+                matches = request[4:6] == struct.pack(">h", server.request) and is_asked == server.is_asked
+                other = server.name.upper()
+                hides = matches and is_asked and next(server.lacks, False)
+                broker.sendall(request.replace(server.name, other) if hides else request)
+                response = self.frame(responses).replace(other, server.name) if hides else self.frame(responses)
+                if matches and not is_asked and server.name in response and next(server.lacks, False):
+                    response = response.replace(server.name, other)
+                self.wfile.write(response)
 
     @staticmethod
     def frame(stream):
@@ -36,12 +47,13 @@ class ForgettingRelay(socketserver.StreamRequestHandler):
 
 
 @pytest.fixture
-def relay(cluster, node, folder):
+def relay(s3, cluster, node):
     with socketserver.ThreadingTCPServer(("127.0.0.1", port := free_port()), ForgettingRelay) as server:
-        vars(server).update(daemon_threads=True, node=("127.0.0.1", node.port), lacks=iter(()), cli=Cli(f"127.0.0.1:{port}"))
+        vars(server).update(daemon_threads=True, node=("127.0.0.1", node.port), lacks=iter(()), cli=Cli(f"127.0.0.1:{port}"),
+                            name=TOPIC.encode(), request=METADATA, is_asked=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
-            use_store(cluster, f"file://{folder}", **{"advertised.listeners": f"PLAINTEXT://127.0.0.1:{port}"})
+            use_store(cluster, s3.url, **{"advertised.listeners": f"PLAINTEXT://127.0.0.1:{port}"})
             TieredTopic(cluster, server.cli, name=TOPIC)
             yield server
         finally:
@@ -66,3 +78,42 @@ def test_a_topic_that_stays_in_doubt_fails_the_rebuild(relay):
     result = json.loads(done.stdout)
     assert (done.returncode, result["result"]) == (1, "incomplete")
     assert "UNKNOWN_TOPIC_OR_PARTITION" in result["partitions"][0]["problem"]
+
+
+def test_a_topic_that_one_listing_lacks_is_rebuilt(relay):
+    relay.is_asked, relay.lacks = False, iter([True])
+    assert [one["topic"] for one in relay.cli.json("tiering", "rebuild")["partitions"]] == [TOPIC]
+    assert not list(relay.lacks)
+
+
+@contextlib.contextmanager
+def waiting_rebuild(s3, relay):
+    """The store responds after the block, and the command must then succeed."""
+    command = relay.cli.command("--timeout", WAIT_SECONDS, "tiering", "rebuild")
+    with contextlib.ExitStack() as stack:
+        with s3.gate:
+            process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
+            stack.callback(process.kill)
+            wait_until(lambda: ORDER in relay.cli("config", "get", "broker", "default"), "the order")
+            yield process
+        output = process.communicate(timeout=WAIT_SECONDS)[0]
+        assert process.returncode == 0, output
+
+
+def test_an_order_that_one_response_lacks_was_not_taken_over(s3, relay):
+    with waiting_rebuild(s3, relay):
+        lacks = [True]
+        relay.name, relay.request, relay.lacks = ORDER.encode(), DESCRIBE_CONFIGS, (lacks.pop() for _ in range(1))
+        wait_until(lambda: not lacks, "the check of the order")
+
+
+def test_a_rebuild_ends_if_a_topic_returns_with_fewer_partitions(s3, relay):
+    relay.cli("topic", "alter", TOPIC, "--partitions", 3)
+    with waiting_rebuild(s3, relay) as process:
+        described = []
+        relay.lacks = (described.append(True) for _ in itertools.count())
+        wait_until(lambda: len(described) > 2, "the reports of the partitions")
+        process.send_signal(signal.SIGSTOP)
+        relay.cli("topic", "delete", TOPIC)
+        relay.cli("topic", "create", TOPIC, "-c", "remote.storage.enable=true")
+        process.send_signal(signal.SIGCONT)

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the brokers' metadata says about tiered topics and orders. One broker's metadata may lag, so
+// each function asks all of them. Stateless.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include <cairn/client/cluster.hpp>
+
+namespace cairn::cli {
+
+/// The topics that any responding broker knows as tiered.
+runtime::Task<std::set<std::string>> tiered_on_any_broker(client::Cluster& cluster);
+/// Whether every broker responds, and lacks the topic.
+runtime::Task<bool> is_unknown_to_all_brokers(client::Cluster& cluster, std::string topic);
+/// Whether any responding broker has this value for a cluster-wide key.
+runtime::Task<bool> is_set_on_any_broker(client::Cluster& cluster, std::string key,
+                                         std::string value);
+
+}  // namespace cairn::cli
