@@ -9,6 +9,7 @@
 
 #include "log/backlog_marker.hpp"
 #include "log/lost_segment.hpp"
+#include "log/segment_ages.hpp"
 #include "log/segment_inspection.hpp"
 
 namespace cairn::storage {
@@ -140,7 +141,8 @@ runtime::Task<Result<CleaningReport>> CleaningRun::run(log::CleaningRange range)
   report_.from = report_.to = range.first_dirty;
   Result<> done = check_unchanged();
   if (done && range.first_dirty < range.first_uncleanable) {
-    done = co_await collect_keys(range);
+    done = co_await check_min_lag();
+    if (done) done = co_await collect_keys(range);
     if (done) done = co_await clean_groups(range);
     if (done) done = co_await note_tombstones();
     if (done) done = check_unchanged();  // a cut has lowered it
@@ -156,6 +158,22 @@ runtime::Task<Result<CleaningReport>> CleaningRun::run(log::CleaningRange range)
   // What fails after the log has changed or closed says nothing of it.
   if (const Result<> same = check_unchanged(); !same) co_return std::unexpected(same.error());
   co_return failed(*log_, done.error());
+}
+
+/// Ends the run if a wrong time index has let a segment with recent records into its range.
+runtime::Task<Result<>> CleaningRun::check_min_lag() {
+  const std::int64_t lag_ms = log_->options().cleaning.min_lag_ms;
+  if (lag_ms <= 0) co_return Result<>();
+  const std::int64_t kept_from = environment_.retention_time_ms() - lag_ms;
+  for (const auto& segment : segments_) {
+    if (!has_unchecked_expiry(*segment, kept_from)) continue;
+    const Result<> checked = co_await check_expiry(*log_, segment, kept_from);
+    if (code_of(checked) == ErrorCode::offset_not_available ||
+        segment->max_timestamp.timestamp >= kept_from)
+      co_return fail(ErrorCode::operation_not_attempted, Cause::log_changed);
+    CO_TRY(checked);
+  }
+  co_return Result<>();
 }
 
 /// Precedes the new clean point, which ends a backlog that has no tombstones.

@@ -33,6 +33,7 @@ class CleaningRun {
  private:
   using Segments = std::vector<std::shared_ptr<Segment>>;
 
+  runtime::Task<Result<>> check_min_lag();
   runtime::Task<Result<>> collect_keys(log::CleaningRange range);
   runtime::Task<Result<bool>> collect_segment(std::shared_ptr<Segment> segment,
                                               std::uint64_t position, log::KeyCollector& keys);

@@ -6,6 +6,7 @@
 
 #include "log_reader.hpp"
 #include "lost_segment.hpp"
+#include "segment_ages.hpp"
 #include "segment_inspection.hpp"
 
 namespace cairn::storage {
@@ -332,7 +333,10 @@ runtime::Task<Result<std::optional<TimestampHit>>> LogReader::at_max_timestamp()
     }
   }
   if (!latest) co_return std::nullopt;
-  co_return co_await search(latest, timestamp, log_.log_end());
+  CO_TRY(const auto hit, co_await search(latest, timestamp, log_.log_end()));
+  if (hit || !latest->damage.has_unchecked_age) co_return hit;
+  CO_TRY(co_await measure_age(log_, latest));
+  co_return fail(ErrorCode::offset_not_available, "the segment's largest timestamp was measured");
 }
 
 runtime::Task<Result<std::optional<TimestampHit>>> PartitionLog::offset_for_timestamp(

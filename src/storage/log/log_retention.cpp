@@ -13,6 +13,7 @@
 #include "backlog_marker.hpp"
 #include "current_settings.hpp"
 #include "segment.hpp"
+#include "segment_ages.hpp"
 #include "segment_ends.hpp"
 
 namespace cairn::storage {
@@ -78,6 +79,12 @@ runtime::Task<Result<std::int64_t>> age_of_segment(const PartitionLog& log, std:
   co_return std::max(own, later);
 }
 
+/// Records with an earlier timestamp have expired.
+std::int64_t retained_from(const PartitionLog& log) {
+  const std::int64_t retention_ms = log.options().retention.retention_ms;
+  return retention_ms < 0 ? INT64_MIN : log.environment().retention_time_ms() - retention_ms;
+}
+
 /// The segments with unchecked ends or ages on whose ages or sizes a deletion would rest.
 LogFiles::Segments unchecked_segments(const PartitionLog& log, const log::Retention& retention) {
   const LogFiles::Segments& segments = log.files().segments();
@@ -88,18 +95,26 @@ LogFiles::Segments unchecked_segments(const PartitionLog& log, const log::Retent
   LogFiles::Segments unchecked;
   for (std::size_t i = log.files().index_of(log.log_start()); i < std::max(end, retention.segments);
        ++i) {
-    if ((i < end && segments[i]->damage.has_unchecked_end) || needs_age_check(log, *segments[i]))
+    if ((i < end && segments[i]->damage.has_unchecked_end) ||
+        has_unchecked_expiry(*segments[i], retained_from(log)))
       unchecked.push_back(segments[i]);
   }
   return unchecked;
+}
+
+LogFiles::Segments dated_in_future(const PartitionLog& log) {
+  LogFiles::Segments found;
+  std::ranges::copy_if(log.files().segments(), std::back_inserter(found),
+                       [&](const auto& segment) { return has_unchecked_future(log, *segment); });
+  return found;
 }
 
 runtime::Task<Result<>> check_segment(PartitionLog& log, std::shared_ptr<Segment> segment) {
   if (segment->damage.has_unchecked_end && segment != log.files().segments().back()) {
     CO_TRY(co_await check_segment_end(log, segment));
   }
-  if (!needs_age_check(log, *segment)) co_return Result<>();
-  co_return co_await check_segment_age(log, std::move(segment));
+  if (!has_unchecked_expiry(*segment, retained_from(log))) co_return Result<>();
+  co_return co_await check_expiry(log, std::move(segment), retained_from(log));
 }
 
 /// An import may be larger than the disk, so it keeps no uploaded segment.
@@ -206,6 +221,16 @@ runtime::Task<Result<std::size_t>> PartitionLog::Retention::run() {
 }
 
 runtime::Task<Result<std::size_t>> PartitionLog::Retention::run_checked(PartitionLog& log) {
+  const auto check_failed = [&log](const Error& error) -> Result<std::size_t> {
+    if (error.code == ErrorCode::offset_not_available) return std::size_t{0};
+    TRY(log.usable());
+    if (runtime::is_no_space(error)) return std::unexpected(error);
+    return log.poison(error, "retention");
+  };
+  for (const auto& segment : dated_in_future(log)) {
+    const Result<> checked = co_await check_future_age(log, segment);
+    if (!checked) co_return check_failed(checked.error());
+  }
   for (bool is_confirmed = false;; is_confirmed = true) {
     LogFiles::Segments unchecked;
     {
@@ -218,11 +243,7 @@ runtime::Task<Result<std::size_t>> PartitionLog::Retention::run_checked(Partitio
     }
     for (const auto& segment : unchecked) {
       const Result<> checked = co_await check_segment(log, segment);
-      if (checked) continue;
-      if (checked.error().code == ErrorCode::offset_not_available) co_return std::size_t{0};
-      CO_TRY(log.usable());
-      if (runtime::is_no_space(checked.error())) co_return std::unexpected(checked.error());
-      co_return log.poison(checked.error(), "retention");
+      if (!checked) co_return check_failed(checked.error());
     }
     if (!co_await may_delete_by_settings(log)) co_return std::size_t{0};
   }

@@ -4,6 +4,7 @@
 #include "journal/shard_journal.hpp"
 #include "log_truncation.hpp"
 #include "segment.hpp"
+#include "segment_ages.hpp"
 
 namespace cairn::storage {
 namespace {
@@ -26,8 +27,11 @@ std::vector<LocalSegment> PartitionLog::Tiers::segments() const {
 runtime::Task<Result<std::int64_t>> PartitionLog::Tiers::max_timestamp(Offset offset) {
   CO_TRY(log_.usable());
   const std::shared_ptr<Segment> segment = log_.files_.segments()[log_.files_.index_of(offset)];
-  CO_TRY(const auto largest, co_await segment->largest_timestamp(log_.files_.directory()));
-  co_return largest.timestamp;
+  CO_TRY(co_await segment->largest_timestamp(log_.files_.directory()));
+  if (has_unchecked_future(log_, *segment)) {
+    CO_TRY(co_await check_future_age(log_, segment));
+  }
+  co_return segment->max_timestamp.timestamp;
 }
 
 runtime::Task<Result<LogFiles::Producers>> PartitionLog::Tiers::producers_at(Offset offset) {

@@ -73,7 +73,8 @@ runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> Segment::read_indexes(
   if (const auto last = fresh->offsets.last(); last && last->position >= size && !MUTANT("L30")) {
     co_return fail(ErrorCode::corrupt_message, "the offset index points beyond the segment");
   }
-  if (fresh->times.entries() == 0) {
+  const bool is_undated = max_timestamp_known && max_timestamp.timestamp == no_timestamp;
+  if (fresh->times.entries() == 0 && !is_undated) {
     co_return fail(ErrorCode::corrupt_message, "the time index is empty");
   }
   CO_TRY(co_await check_time_index_end(environment_, *this, directory, *fresh));
@@ -230,6 +231,9 @@ void Segment::note_batch(const record::BatchView& batch, std::uint64_t position,
   if (timestamp > max_timestamp.timestamp) max_timestamp = {timestamp, batch.last_offset()};
   max_timestamp_known = true;
   if (bytes_since_index > interval) {
+    // An index that was read from its file may have entries for offsets that no batch had yet.
+    indexes_->offsets.truncate_to(batch.last_offset());
+    indexes_->offsets_written = std::min(indexes_->offsets_written, indexes_->offsets.entries());
     indexes_->offsets.append(batch.last_offset(), static_cast<std::uint32_t>(position));
     indexes_->times.maybe_append(max_timestamp.timestamp, max_timestamp.offset);
     bytes_since_index = 0;

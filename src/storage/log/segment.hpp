@@ -62,7 +62,7 @@ struct SegmentDamage {
   bool is_placeholder = false;       // see lost_segment.hpp
   bool is_age_confirmed = false;     // a batch has shown the time index's last timestamp
   bool has_unchecked_end = false;    // see segment_ends.hpp
-  bool has_unchecked_age = false;    // the same
+  bool has_unchecked_age = false;    // see segment_ages.hpp
   std::uint64_t doubtful_bytes = 0;  // at its end; they do not count for retention.bytes
 };
 

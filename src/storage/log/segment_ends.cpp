@@ -45,39 +45,6 @@ runtime::Task<Result<>> check_segment_end(PartitionLog& log, std::shared_ptr<Seg
     if (found.found_corruption) segment->damage.doubtful_bytes = segment->size - end->position;
   }
   segment->damage.has_unchecked_end = false;
-  if (segment->max_timestamp_known && segment->max_timestamp.offset + 1 == end->next)
-    segment->damage.has_unchecked_age = false;  // no batch follows the one that the index names
-  co_return Result<>();
-}
-
-bool needs_age_check(const PartitionLog& log, const Segment& segment) {
-  const std::int64_t retention_ms = log.options().retention.retention_ms;
-  return segment.damage.has_unchecked_age && segment.size > 0 && segment.max_timestamp_known &&
-         retention_ms >= 0 &&
-         segment.max_timestamp.timestamp < log.environment().retention_time_ms() - retention_ms;
-}
-
-runtime::Task<Result<>> check_segment_age(PartitionLog& log, std::shared_ptr<Segment> segment) {
-  const std::uint64_t generation = log.generation();
-  const std::string directory = log.files().directory();
-  log::TimestampOffset largest = segment->max_timestamp;
-  CO_TRY(const std::uint64_t from,
-         co_await segment->position_for_offset(directory, largest.offset));
-  CO_TRY(auto file, co_await segment->file(directory));
-  SegmentWalk walk(log.environment(), std::move(file), segment->base_offset, from, segment->size);
-  walk.read_behind();
-  for (bool more = true; more;) {
-    while (const auto batch = walk.next()) {
-      if (batch->max_timestamp() > largest.timestamp && batch->crc_matches())
-        largest = {batch->max_timestamp(), batch->last_offset()};
-    }
-    CO_TRY(more, co_await walk.fill());
-  }
-  if (segment->deleted || generation != log.generation())
-    co_return fail(ErrorCode::offset_not_available, "the segment changed during its check");
-  if (largest.timestamp > segment->max_timestamp.timestamp) segment->max_timestamp = largest;
-  segment->damage.has_unchecked_age = false;
-  if (segment->rolled) segment->drop_written_indexes();
   co_return Result<>();
 }
 

@@ -25,9 +25,4 @@ runtime::Task<Result<>> check_segment_end(PartitionLog& log, std::shared_ptr<Seg
 /// Whether the segment's timestamps may omit some records of its offsets.
 bool has_unknown_age(const PartitionLog& log, const Segment& segment);
 
-/// Whether the segment has expired only by a time index from disk, which may have lost its end.
-bool needs_age_check(const PartitionLog& log, const Segment& segment);
-/// Raises the segment's largest timestamp by the batches behind the one that the time index names.
-runtime::Task<Result<>> check_segment_age(PartitionLog& log, std::shared_ptr<Segment> segment);
-
 }  // namespace cairn::storage

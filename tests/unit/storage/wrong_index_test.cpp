@@ -4,8 +4,10 @@
 #include <bit>
 
 #include <cairn/log/index.hpp>
+#include <cairn/storage/log_tiers.hpp>
 
-#include "stage.hpp"
+#include "cleaner_stage.hpp"
+#include "src/storage/log/segment.hpp"
 
 namespace cairn::storage::testing {
 namespace {
@@ -92,6 +94,119 @@ TEST(WrongIndex, of_offsets_hides_no_recent_record_from_retention_L30) {
   stage.machine().damage(first_offset_index, offsets);
   stage.log()->set_high_watermark(Offset(4));
   EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
+}
+
+/// The time index of the active segment loses its entry for a recent record, and then grows again.
+void hide_recent_record(Stage& stage) {
+  stage.options.index_interval_bytes = 1;
+  stage.options.roll.segment_ms = INT64_MAX / 2;
+  const auto append = [&](std::int64_t time) {
+    record::BatchBuilder builder({});
+    builder.append(time, as_bytes("key"), as_bytes("value"));
+    ASSERT_TRUE(stage.append(builder.build()));
+  };
+  ASSERT_TRUE(stage.open());
+  for (const std::int64_t time : {std::int64_t{5}, std::int64_t{6}, stage.environment().now_ms()})
+    append(time);
+  append(5);
+  ASSERT_TRUE(stage.run(stage.log()->close()));
+  Bytes times = stage.machine().content(first_time_index).value();
+  ASSERT_EQ(times.size(), 2 * log::TimeIndex::entry_size);
+  times.resize(log::TimeIndex::entry_size);
+  stage.machine().damage(first_time_index, times);
+  stage.log().reset();
+  ASSERT_TRUE(stage.open(Offset(4), Offset(0), true));
+  for (const std::int64_t time : {7, 8, 9}) append(time);
+  ASSERT_TRUE(stage.run(stage.log()->roll()));
+  ASSERT_TRUE(stage.run(stage.log()->flush()));
+  stage.log()->set_high_watermark(Offset(7));
+}
+
+TEST(WrongIndex, of_times_that_has_grown_again_expires_no_recent_record_L30) {
+  Stage stage;
+  stage.options.retention.retention_ms = 3'600'000;
+  ASSERT_NO_FATAL_FAILURE(hide_recent_record(stage));
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
+  stage.world().run_for(std::chrono::minutes(61));
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 1U);
+}
+
+TEST(WrongIndex, of_times_that_has_grown_again_compacts_no_recent_record_L30) {
+  Stage stage;
+  stage.options = compacted();
+  stage.options.cleaning.min_lag_ms = 3'600'000;
+  ASSERT_NO_FATAL_FAILURE(hide_recent_record(stage));
+  const std::uint64_t size = stage.log()->size();
+  const auto first = stage.run(clean_now(stage.environment(), stage.log()));
+  EXPECT_TRUE(!first && is_cleaning_interrupted(first.error()));
+  EXPECT_TRUE(stage.run(clean_now(stage.environment(), stage.log())));
+  EXPECT_EQ(stage.log()->size(), size);
+  stage.world().run_for(std::chrono::minutes(61));
+  EXPECT_TRUE(stage.run(clean_now(stage.environment(), stage.log())));
+  EXPECT_LT(stage.log()->size(), size);
+}
+
+void date_first_segment_in_future(Stage& stage) {
+  ASSERT_NO_FATAL_FAILURE(write_two_segments(stage));
+  Bytes times = stage.machine().content(first_time_index).value();
+  times[times.size() - log::TimeIndex::entry_size + 1] |= std::byte{1};
+  stage.machine().damage(first_time_index, times);
+  stage.log()->set_high_watermark(stage.log()->log_end());
+}
+
+TEST(WrongIndex, with_a_future_timestamp_does_not_stop_retention) {
+  Stage stage;
+  stage.options.retention.retention_ms = 3'600'000;
+  ASSERT_NO_FATAL_FAILURE(date_first_segment_in_future(stage));
+  ASSERT_TRUE(stage.run(stage.log()->delete_old_segments()));  // it reads the timestamp
+  ASSERT_TRUE(stage.run(stage.log()->delete_old_segments()));
+  EXPECT_EQ(stage.log()->log_start(), stage.log()->log_end());
+}
+
+TEST(WrongIndex, with_a_future_timestamp_hides_no_largest_timestamp) {
+  Stage stage;
+  ASSERT_NO_FATAL_FAILURE(date_first_segment_in_future(stage));
+  const auto hit = stage.run(stage.log()->offset_of_max_timestamp());
+  ASSERT_TRUE(hit && *hit);
+  EXPECT_EQ((*hit)->timestamp, timestamps_by_offset.back());
+}
+
+TEST(WrongIndex, with_a_future_timestamp_is_not_uploaded) {
+  Stage stage;
+  ASSERT_NO_FATAL_FAILURE(date_first_segment_in_future(stage));
+  PartitionLog::Tiers tiers(*stage.log());
+  EXPECT_EQ(stage.run(tiers.max_timestamp(Offset(0))), 125);
+}
+
+TEST(WrongIndex, with_an_offset_beyond_the_log_end_takes_further_entries) {
+  Stage stage;
+  stage.options.index_interval_bytes = 1;
+  ASSERT_TRUE(stage.open());
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(stage.append(make_batch({})));
+  stage.reopen();
+  Bytes offsets = stage.machine().content(first_offset_index).value();
+  offsets[offsets.size() - log::OffsetIndex::entry_size + 2] |= std::byte{1};
+  stage.machine().damage(first_offset_index, offsets);
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(stage.append(make_batch({})));
+  stage.reopen();
+  const auto index =
+      log::OffsetIndex::decode(Offset(0), stage.machine().content(first_offset_index).value());
+  ASSERT_TRUE(index);
+  EXPECT_EQ(index->last().value_or(log::OffsetPosition()).offset, Offset(5));
+}
+
+TEST(EmptyTimeIndex, of_records_without_timestamps_is_not_rebuilt_at_each_use) {
+  Stage stage;
+  stage.options.index_interval_bytes = 1;
+  ASSERT_TRUE(stage.open());
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(stage.append(make_batch({.timestamp = no_timestamp})));
+  ASSERT_TRUE(stage.run(stage.log()->roll()));
+  ASSERT_TRUE(stage.run(stage.log()->flush()));
+  Segment& segment = *stage.log()->files().segments().front();
+  segment.drop_written_indexes();
+  ASSERT_FALSE(segment.has_indexes());
+  const std::string directory = stage.log()->directory();
+  EXPECT_TRUE(stage.run(segment.indexes(directory)).value()->all_written());
 }
 
 }  // namespace
