@@ -262,7 +262,7 @@ runtime::Task<Result<>> DirectoryRoot::write_clean_marker(BrokerEpoch epoch) {
 runtime::Task<Result<>> DirectoryRoot::write_checkpoint(
     log::Checkpoint kind, std::function<runtime::Task<log::OffsetLines>()> lines) {
   const auto turn = co_await checkpoint_turn_.begin();
-  if (!online()) co_return Result<>();
+  if (!online()) co_return fail(ErrorCode::kafka_storage_error, "the log directory is offline");
   const log::OffsetLines said = co_await lines();
   co_return co_await replace_checkpoint(kind, said.file());
 }

@@ -71,5 +71,20 @@ TEST(FailedFlush, of_a_clean_markers_removal_is_made_up_for_by_the_next_start_L2
   }
 }
 
+// A truncation in progress would go on without the lower recovery point that protects it.
+TEST(FailedCheckpoint, lets_no_later_one_pass_for_written) {
+  Directories node;
+  ASSERT_TRUE(node.start());
+  const auto log = node.create();
+  ASSERT_EQ(node.append(log), 0);
+  ASSERT_TRUE(node.stage.run(log->flush()));
+  node.stage.machine().faults().fails = [](std::string_view operation, const std::string& path) {
+    return operation == "sync" && path.contains("offset-checkpoint");
+  };
+  ASSERT_FALSE(node.stage.run(log->health().save_recovery_points()));
+  ASSERT_FALSE(log->health().online());
+  EXPECT_FALSE(node.stage.run(log->health().save_recovery_points()));
+}
+
 }  // namespace
 }  // namespace cairn::storage::testing::failed_flush
