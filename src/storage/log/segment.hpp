@@ -64,6 +64,8 @@ struct SegmentDamage {
   bool has_unchecked_end = false;    // see segment_ends.hpp
   bool has_unchecked_age = false;    // see segment_ages.hpp
   std::uint64_t doubtful_bytes = 0;  // at its end; they do not count for retention.bytes
+  /// When the file was last written, if a check of its age has read only its end.
+  std::optional<std::int64_t> age_checked_by_file;
 };
 
 struct TimedBatch {

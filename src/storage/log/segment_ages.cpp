@@ -34,7 +34,7 @@ runtime::Task<Result<>> correct_age(const PartitionLog& log, std::shared_ptr<Seg
   }
   if (segment->deleted || generation != log.generation())
     co_return fail(ErrorCode::offset_not_available, "the segment changed during its check");
-  segment->damage.has_unchecked_age = false;
+  if (position == 0) segment->damage.has_unchecked_age = false;
   const std::int64_t indexed = segment->max_timestamp.timestamp;
   const bool is_exact = is_valid && position == 0 && walk.position() == segment->size;
   if (largest.timestamp > indexed || (largest.timestamp < indexed && is_exact)) {
@@ -53,20 +53,24 @@ bool is_dated_by_index(const Segment& segment) {
 }  // namespace
 
 bool has_unchecked_expiry(const Segment& segment, std::int64_t kept_from) {
-  return is_dated_by_index(segment) && segment.max_timestamp.timestamp < kept_from;
+  // Retention and compaction have different limits, so a check for one may not serve the other.
+  const bool is_old_file = segment.damage.age_checked_by_file.value_or(kept_from) < kept_from;
+  return is_dated_by_index(segment) && segment.max_timestamp.timestamp < kept_from && !is_old_file;
 }
 
 runtime::Task<Result<>> check_expiry(const PartitionLog& log, std::shared_ptr<Segment> segment,
                                      std::int64_t kept_from) {
   std::string name = segment->path(log.files().directory(), log::FileKind::segment);
   CO_TRY(const runtime::FileStatus file, co_await log.environment().disk.stat(std::move(name)));
-  const bool is_recent = to_timestamp(file.modified) >= kept_from && !MUTANT("L30-age");
-  const Offset from = is_recent ? segment->base_offset : segment->max_timestamp.offset;
-  co_return co_await correct_age(log, std::move(segment), from);
+  const std::int64_t written = MUTANT("L30-age") ? 0 : to_timestamp(file.modified);
+  if (written >= kept_from) co_return co_await measure_age(log, std::move(segment));
+  CO_TRY(co_await correct_age(log, segment, segment->max_timestamp.offset));
+  segment->damage.age_checked_by_file = written;
+  co_return Result<>();
 }
 
 bool has_unchecked_future(const PartitionLog& log, const Segment& segment) {
-  return is_dated_by_index(segment) && segment.rolled && !segment.damage.is_age_confirmed &&
+  return is_dated_by_index(segment) && !segment.damage.is_age_confirmed &&
          segment.max_timestamp.timestamp > log.environment().now_ms();
 }
 
@@ -76,7 +80,7 @@ runtime::Task<Result<>> check_future_age(const PartitionLog& log,
   CO_TRY(const auto batch, co_await segment->batch_at(log.files().directory(), indexed.offset));
   if (!batch || batch->largest.timestamp != indexed.timestamp)
     co_return co_await measure_age(log, std::move(segment));
-  segment->damage.is_age_confirmed = true;
+  segment->damage.is_age_confirmed = segment->rolled;
   if (segment->rolled) segment->drop_written_indexes();
   co_return Result<>();
 }

@@ -15,7 +15,7 @@ bool has_unchecked_expiry(const Segment& segment, std::int64_t kept_from);
 /// or after `kept_from`; else all its records have been stored for long enough.
 runtime::Task<Result<>> check_expiry(const PartitionLog& log, std::shared_ptr<Segment> segment,
                                      std::int64_t kept_from);
-/// Whether a time index from disk dates the closed segment in the future, which stops retention.
+/// Whether a time index from disk dates the segment in the future, which stops retention.
 bool has_unchecked_future(const PartitionLog& log, const Segment& segment);
 /// Reads the whole segment if the batch that the index names has another timestamp.
 runtime::Task<Result<>> check_future_age(const PartitionLog& log, std::shared_ptr<Segment> segment);

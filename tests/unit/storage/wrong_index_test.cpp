@@ -96,13 +96,16 @@ TEST(WrongIndex, of_offsets_hides_no_recent_record_from_retention_L30) {
   EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
 }
 
+enum class Keys : std::uint8_t { equal, distinct };
+
 /// The time index of the active segment loses its entry for a recent record, and then grows again.
-void hide_recent_record(Stage& stage) {
+void hide_recent_record(Stage& stage, Keys keys = Keys::equal) {
   stage.options.index_interval_bytes = 1;
   stage.options.roll.segment_ms = INT64_MAX / 2;
   const auto append = [&](std::int64_t time) {
     record::BatchBuilder builder({});
-    builder.append(time, as_bytes("key"), as_bytes("value"));
+    const std::string name = keys == Keys::equal ? "key" : std::to_string(stage.log()->size());
+    builder.append(time, as_bytes(name), as_bytes("value"));
     ASSERT_TRUE(stage.append(builder.build()));
   };
   ASSERT_TRUE(stage.open());
@@ -144,6 +147,33 @@ TEST(WrongIndex, of_times_that_has_grown_again_compacts_no_recent_record_L30) {
   stage.world().run_for(std::chrono::minutes(61));
   EXPECT_TRUE(stage.run(clean_now(stage.environment(), stage.log())));
   EXPECT_LT(stage.log()->size(), size);
+}
+
+TEST(WrongIndex, of_times_is_checked_for_retention_also_after_a_check_for_compaction) {
+  Stage stage;
+  stage.options = compacted();
+  stage.options.deletes_by_policy = true;
+  stage.options.retention.retention_ms = 3'600'000;
+  stage.options.cleaning.min_lag_ms = 1'000;
+  ASSERT_NO_FATAL_FAILURE(hide_recent_record(stage, Keys::distinct));
+  stage.world().run_for(std::chrono::seconds(2));
+  ASSERT_TRUE(stage.run(clean_now(stage.environment(), stage.log())));
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
+}
+
+TEST(WrongIndex, with_a_future_timestamp_does_not_keep_the_active_segment) {
+  Stage stage;
+  stage.options.retention.retention_ms = 3'600'000;
+  ASSERT_TRUE(stage.open());
+  ASSERT_TRUE(stage.append(make_batch({})));
+  stage.reopen();
+  Bytes times = stage.machine().content(first_time_index).value();
+  times[1] |= std::byte{1};
+  stage.machine().damage(first_time_index, times);
+  stage.log()->set_high_watermark(Offset(1));
+  ASSERT_TRUE(stage.run(stage.log()->delete_old_segments()));  // it reads the timestamp
+  ASSERT_TRUE(stage.run(stage.log()->delete_old_segments()));
+  EXPECT_EQ(stage.log()->log_start(), Offset(1));
 }
 
 void date_first_segment_in_future(Stage& stage) {
