@@ -76,6 +76,8 @@ cairn_short_simulation(storage --kind storage --seeds 60)
 cairn_short_simulation(storage_full_retention --kind storage --first 321 --seeds 1)
 # 4461: a roll beside a flush, after a refused append. 4468: a flush beside a truncation whose sync fails.
 cairn_short_simulation(storage_races --kind storage --first 4461 --seeds 8)
+# A move's copy writes its indexes while its directory is renamed.
+cairn_short_simulation(storage_move --kind storage --first 640 --seeds 1)
 cairn_find_mutants(mutants J1,J6,J7,J10,L27,L28,L29,L32)
 cairn_find_mutants(file_race_mutants F1)
 cairn_find_mutants(operator_mutants P1,P2,U20,U22)

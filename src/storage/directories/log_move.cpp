@@ -203,19 +203,27 @@ runtime::Task<Result<>> LogMove::make_whole() {
   co_return Result<>();
 }
 
+/// REQUIRES: the writer's turn of both logs.
+runtime::Task<Result<>> LogMove::adopt_copy(std::string live) {
+  runtime::Disk& disk = log_->environment().disk;
+  Result<> named = co_await disk.rename(copy_->directory(), live);
+  if (named) named = co_await disk.sync_directory(runtime::parent_directory(live));
+  // Whether the name holds is not known. The log stays where it is, and goes on being the longer.
+  if (!named) co_return copy_->poison(named.error(), "renaming a moved replica");
+  log_->adopt(*copy_, std::move(live));
+  co_return Result<>();
+}
+
 runtime::Task<Result<>> LogMove::swap(Names names,
                                       std::function<runtime::Task<Result<>>()> before_names) {
   runtime::Disk& disk = log_->environment().disk;
   CO_TRY(co_await make_whole());
   CO_TRY(co_await before_names());
-  CO_TRY(copy_->usable());
-  Result<> named = co_await disk.rename(copy_->directory(), names.live);
-  if (named) named = co_await disk.sync_directory(runtime::parent_directory(names.live));
-  // Whether the name holds is not known. The log stays where it is, and goes on being the longer.
-  if (!named) co_return copy_->poison(named.error(), "renaming a moved replica");
   const std::string old_directory = log_->directory();
   DirectoryHealth& old_health = log_->health();
-  log_->adopt(*copy_, std::move(names.live));
+  // The copy writes its indexes in the background, which would fail once its directory is renamed.
+  PartitionLog::Step step = [&] { return adopt_copy(std::move(names.live)); };
+  CO_TRY(co_await copy_->while_standing_still(std::move(step)));
   Result<> gone = co_await disk.rename(old_directory, names.deleted);
   if (gone) gone = co_await disk.sync_directory(runtime::parent_directory(names.deleted));
   if (!gone) old_health.fail(gone.error(), "removing the source of a moved replica");

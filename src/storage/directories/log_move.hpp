@@ -46,6 +46,7 @@ class LogMove {
   runtime::Task<Result<>> follow_truncation();
   runtime::Task<Result<>> copy_kept_files(bool (*is_wanted)(std::string_view name));
   runtime::Task<Result<>> make_whole();
+  runtime::Task<Result<>> adopt_copy(std::string live);
   runtime::Task<Result<>> swap(Names names, std::function<runtime::Task<Result<>>()> before_names);
 
   std::shared_ptr<PartitionLog> log_;

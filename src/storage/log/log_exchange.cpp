@@ -68,7 +68,7 @@ runtime::Task<Result<>> PartitionLog::while_standing_still(Step step) {
 }
 
 runtime::Task<Result<>> PartitionLog::become_copy_of(const PartitionLog& original) {
-  // The original takes these files without the copy's turn, so no release may trim them later.
+  // The original takes these files over, so no release of the copy's space may trim them later.
   if (!co_await keep_headroom(0)) co_return fail(ErrorCode::kafka_storage_error, "trimming failed");
   environment_.preallocations.remove(*this);
   set_high_watermark(original.high_watermark());
