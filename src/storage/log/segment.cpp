@@ -215,8 +215,9 @@ runtime::Task<Result<>> Segment::sync_indexes(const std::string& directory) {
   if (indexes_synced) co_return Result<>();
   for (const FileKind kind : {FileKind::offset_index, FileKind::time_index}) {
     std::string name = path(directory, kind);
-    CO_TRY(auto index_file,
-           co_await environment_.disk.open(std::move(name), runtime::OpenMode::write));
+    auto opened = co_await environment_.disk.open(std::move(name), runtime::OpenMode::write);
+    if (!opened && runtime::is_not_found(opened.error())) continue;  // it is rebuilt on first use
+    CO_TRY(const auto index_file, std::move(opened));
     CO_TRY(co_await index_file->sync());
   }
   indexes_synced = true;
@@ -291,6 +292,9 @@ runtime::Task<Result<>> Segment::truncate(const std::string& directory, std::uin
   indexes_synced = false;
   bytes_since_index = 0;
   max_timestamp = indexes_->times.last();
+  damage.has_unchecked_age = true;  // the index may be from its file, and an earlier check is void
+  damage.is_age_confirmed = false;
+  damage.age_checked_by_file.reset();
   if (to == 0) first_timestamp.reset();
   // The files must not keep entries that no longer hold, nor get them back by a power loss: their
   // sizes are cut now.

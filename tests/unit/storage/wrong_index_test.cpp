@@ -134,6 +134,15 @@ TEST(WrongIndex, of_times_that_has_grown_again_expires_no_recent_record_L30) {
   EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 1U);
 }
 
+TEST(WrongIndex, of_times_is_checked_again_after_a_truncation) {
+  Stage stage;
+  stage.options.retention.retention_ms = 3'600'000;
+  ASSERT_NO_FATAL_FAILURE(hide_recent_record(stage));
+  ASSERT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
+  ASSERT_TRUE(stage.run(stage.log()->truncate_to(Offset(6))));
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
+}
+
 TEST(WrongIndex, of_times_that_has_grown_again_compacts_no_recent_record_L30) {
   Stage stage;
   stage.options = compacted();
@@ -223,6 +232,20 @@ TEST(WrongIndex, with_an_offset_beyond_the_log_end_takes_further_entries) {
       log::OffsetIndex::decode(Offset(0), stage.machine().content(first_offset_index).value());
   ASSERT_TRUE(index);
   EXPECT_EQ(index->last().value_or(log::OffsetPosition()).offset, Offset(5));
+}
+
+TEST(RemovedIndex, fails_no_flush) {
+  Stage stage;
+  stage.options.index_interval_bytes = 1;
+  ASSERT_TRUE(stage.open());
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(stage.append(make_batch({})));
+  ASSERT_TRUE(stage.run(stage.log()->roll()));
+  ASSERT_FALSE(stage.log()->files().segments().front()->indexes_synced);
+  ASSERT_TRUE(stage.run(stage.process().disk().remove(first_offset_index)));
+  EXPECT_TRUE(stage.run(stage.log()->flush()));
+  const auto slice = stage.read(Offset(2));
+  ASSERT_TRUE(slice);
+  EXPECT_EQ(slice->next_offset, Offset(3));
 }
 
 TEST(EmptyTimeIndex, of_records_without_timestamps_is_not_rebuilt_at_each_use) {
