@@ -183,7 +183,8 @@ void add_replicas(Broker& broker, const metadata::Topic& topic, status::Report& 
   for (const auto& [index, unused] : topic.partitions) {
     const auto partition = broker.partitions.find(topic.id, index);
     if (partition == nullptr) continue;
-    if (report.replicas.size() >= most_items || report.readers.size() >= most_items) return;
+    if (report.replicas.size() >= most_items) return;
+    const bool lists_readers = report.readers.size() < most_items;
     add_if_damaged(*partition, report);
     if (partition->leads() && partition->records().is_tiered())
       report.tiered_partitions.push_back(broker.partitions.tiered_logs()->describe(*partition));
@@ -195,7 +196,8 @@ void add_replicas(Broker& broker, const metadata::Topic& topic, status::Report& 
          .segments = static_cast<std::int64_t>(log.segment_count()),
          .oldest_segment_timestamp = log.files().first_segment_timestamp(),
          .is_throttled = partition->leads() ? throttled.leader : throttled.follower,
-         .knows_all_readers = !partition->readers().is_full()});
+         .knows_all_readers = lists_readers && !partition->readers().is_full()});
+    if (!lists_readers) continue;
     for (const auto& fetch : partition->readers().all()) {
       report.readers.push_back({.partition = partition->id(),
                                 .id = fetch.reader,

@@ -53,21 +53,25 @@ runtime::Task<std::set<std::string>> with_value_on_any_broker(client::Cluster& c
 
 }  // namespace
 
-runtime::Task<std::set<std::string>> tiered_on_any_broker(client::Cluster& cluster) {
+runtime::Task<KnownTopics> topics_on_any_broker(client::Cluster& cluster) {
   protocol::MetadataRequest request;
   request.topics = std::nullopt;
   request.allow_auto_topic_creation = false;
+  KnownTopics known;
   std::set<std::string> names;
   const auto responses = co_await ask_every_broker(cluster, std::move(request));
   for (const auto& response : responses) {
     if (!response) continue;
     for (const auto& topic : response->topics) {
       if (topic.name) names.insert(*topic.name);
+      std::int64_t& count = known.partitions[topic.topic_id];
+      count = std::max<std::int64_t>(count, std::ssize(topic.partitions));
     }
   }
-  if (names.empty()) co_return names;
-  co_return co_await with_value_on_any_broker(cluster, client::ResourceKind::topic,
-                                              std::move(names), "remote.storage.enable", "true");
+  if (names.empty()) co_return known;
+  known.tiered = co_await with_value_on_any_broker(
+      cluster, client::ResourceKind::topic, std::move(names), "remote.storage.enable", "true");
+  co_return known;
 }
 
 runtime::Task<bool> is_unknown_to_all_brokers(client::Cluster& cluster, std::string topic) {

@@ -3,6 +3,7 @@
 // each function asks all of them. Stateless.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 
@@ -10,8 +11,13 @@
 
 namespace cairn::cli {
 
-/// The topics that any responding broker knows as tiered.
-runtime::Task<std::set<std::string>> tiered_on_any_broker(client::Cluster& cluster);
+struct KnownTopics {
+  std::set<std::string> tiered;
+  std::map<TopicId, std::int64_t> partitions;  // the highest count
+};
+
+/// What any responding broker knows.
+runtime::Task<KnownTopics> topics_on_any_broker(client::Cluster& cluster);
 /// Whether every broker responds, and lacks the topic.
 runtime::Task<bool> is_unknown_to_all_brokers(client::Cluster& cluster, std::string topic);
 /// Whether any responding broker has this value for a cluster-wide key.

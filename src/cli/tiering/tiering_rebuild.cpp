@@ -21,6 +21,7 @@ struct RebuildPlan {
   std::vector<std::string> topics = {};
   std::int64_t offline = 0;  // partitions of __remote_log_metadata
   TopicId metadata_id = {};
+  std::map<TopicId, std::int64_t> partitions = {};  // the highest count that a broker has reported
 };
 
 /// As each partition's leader has last reported it. A partition without a report has an error.
@@ -46,16 +47,17 @@ runtime::Task<Result<RebuildPlan>> plan_rebuild(client::Admin& admin) {
     plan.offline =
         std::ranges::count(topic.partitions, no_broker, &client::PartitionMetadata::leader);
   }
-  std::set<std::string> tiered = co_await tiered_on_any_broker(admin.cluster());
+  KnownTopics known = co_await topics_on_any_broker(admin.cluster());
   // Only this request fails if the user may not read a topic's settings.
   if (!names.empty()) {
     CO_TRY(const auto settings, co_await admin.describe_topic_configs(names, keys));
     for (const auto& [name, entries] : settings) {
       const auto found = std::ranges::find(entries, keys.front(), &client::ConfigEntry::name);
-      if (found != entries.end() && found->value == "true") tiered.insert(name);
+      if (found != entries.end() && found->value == "true") known.tiered.insert(name);
     }
   }
-  plan.topics.assign(tiered.begin(), tiered.end());
+  plan.topics.assign(known.tiered.begin(), known.tiered.end());
+  plan.partitions = std::move(known.partitions);
   co_return plan;
 }
 
@@ -90,9 +92,27 @@ void note_undescribed(const client::TopicMetadata& topic, std::string_view order
   }
 }
 
+/// A topic has fewer partitions than planned if it was created again, or if the broker lags.
+void adjust_partitions(const RebuildPlan& plan, const client::TopicMetadata& topic,
+                       std::string_view order, RebuildReports& reports) {
+  const auto planned = plan.partitions.find(topic.id);
+  const std::int64_t described = std::ssize(topic.partitions);
+  const std::int64_t count =
+      std::max(described, planned == plan.partitions.end() ? 0 : planned->second);
+  std::erase_if(reports, [&](const auto& one) {
+    return one.first.topic == topic.name && one.first.partition.value() >= count;
+  });
+  for (auto index = static_cast<std::int32_t>(described); index < count; ++index) {
+    status::TieredPartition& known = reports[{topic.name, PartitionIndex(index)}];
+    if (order.empty() || !is_rebuilt(known, order))
+      known.rebuild_error = "a broker's metadata lacks the partition";
+  }
+}
+
 /// Keeps the reports of the partitions that are done, because their leaders may change.
-runtime::Task<Result<>> update_reports(client::Admin& admin, std::vector<std::string> names,
-                                       std::string order, RebuildReports& reports) {
+runtime::Task<Result<>> update_reports(client::Admin& admin, const RebuildPlan& plan,
+                                       std::vector<std::string> names, std::string order,
+                                       RebuildReports& reports) {
   if (names.empty()) co_return Result<>();
   CO_TRY(const auto topics, co_await admin.describe_topics(std::move(names)));
   for (const client::TopicMetadata& topic : topics) {
@@ -111,11 +131,7 @@ runtime::Task<Result<>> update_reports(client::Admin& admin, std::vector<std::st
       note_undescribed(topic, order, reports);
       continue;
     }
-    // A topic that is created again may have fewer partitions.
-    std::erase_if(reports, [&](const auto& one) {
-      return one.first.topic == topic.name &&
-             one.first.partition.value() >= std::ssize(topic.partitions);
-    });
+    adjust_partitions(plan, topic, order, reports);
     auto tiers = co_await survey::query_tiers(admin.cluster(), topic);
     for (const client::PartitionMetadata& partition : topic.partitions) {
       status::TieredPartition& known = reports[{topic.name, partition.index}];
@@ -147,15 +163,15 @@ runtime::Task<Result<>> check_order(client::Admin& admin, std::string order) {
 
 /// Waits for as long as a leader is at work, and a little longer for those that fail.
 runtime::Task<Result<RebuildReports>> follow_rebuild(Session& session, const Globals& globals,
-                                                     client::Admin& admin,
-                                                     std::vector<std::string> topics,
+                                                     client::Admin& admin, const RebuildPlan& plan,
                                                      std::string order) {
   const Duration retry_time = duration_of(globals.has_timeout ? globals.timeout_seconds : 45);
   runtime::Clock& clock = session.shard.clock();
   Progress progress(globals.errors_go_to_terminal);
   RebuildReports reports;
+  std::vector<std::string> topics = plan.topics;
   for (const Instant began = clock.now(), deadline = began + retry_time;;) {
-    CO_TRY(co_await update_reports(admin, topics, order, reports));
+    CO_TRY(co_await update_reports(admin, plan, topics, order, reports));
     topics.clear();
     std::int64_t left = 0, failing = 0;
     for (const auto& [id, one] : reports) {
@@ -236,7 +252,7 @@ runtime::Task<int> rebuild_metadata(Session& session, Globals globals, RebuildAr
         config::remote_metadata_topic);
   if (arguments.dry_run) {
     RebuildReports reports;
-    const Result<> known = co_await update_reports(admin, plan->topics, "", reports);
+    const Result<> known = co_await update_reports(admin, *plan, plan->topics, "", reports);
     if (!known) co_return report(globals, "describe the tiered topics", known.error());
     co_return print_rebuild(globals, reports, /*is_planned=*/true);
   }
@@ -247,7 +263,7 @@ runtime::Task<int> rebuild_metadata(Session& session, Globals globals, RebuildAr
   const std::string order = Uuid::random(session.shard.random()).text();
   const Result<> ordered = co_await set_tiering_order(admin, config::remote_rebuild_key, order);
   if (!ordered) co_return report(globals, "start the rebuild", ordered.error());
-  const auto reports = co_await follow_rebuild(session, globals, admin, plan->topics, order);
+  const auto reports = co_await follow_rebuild(session, globals, admin, *plan, order);
   // An order that stays only makes each new leader search the store once.
   if (code_of(reports) != ErrorCode::reassignment_in_progress)
     (void)co_await set_tiering_order(admin, config::remote_rebuild_key, std::nullopt);

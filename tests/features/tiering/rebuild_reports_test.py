@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`cairn tiering rebuild` while a broker's metadata lags, or a topic changes."""
+"""`cairn tiering rebuild` while a broker's metadata lags, a topic changes, or a status report is large."""
 import contextlib
 import itertools
 import json
@@ -18,7 +18,7 @@ from command_line import Cli
 from waiting import WAIT_SECONDS, wait_until
 from wire import DESCRIBE_CONFIGS, METADATA
 
-pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(30)]
+pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(40)]
 TOPIC = "lagging"
 ORDER = "cairn.remote.storage.rebuild"
 
@@ -39,7 +39,7 @@ class ForgettingRelay(socketserver.StreamRequestHandler):
                 response = self.frame(responses).replace(other, server.name) if hides else self.frame(responses)
                 if matches and not is_asked and server.name in response and next(server.lacks, False):
                     response = response.replace(server.name, other)
-                self.wfile.write(response)
+                self.wfile.write(server.stale(request, response))
 
     @staticmethod
     def frame(stream):
@@ -50,7 +50,7 @@ class ForgettingRelay(socketserver.StreamRequestHandler):
 def relay(s3, cluster, node):
     with socketserver.ThreadingTCPServer(("127.0.0.1", port := free_port()), ForgettingRelay) as server:
         vars(server).update(daemon_threads=True, node=("127.0.0.1", node.port), lacks=iter(()), cli=Cli(f"127.0.0.1:{port}"),
-                            name=TOPIC.encode(), request=METADATA, is_asked=True)
+                            name=TOPIC.encode(), request=METADATA, is_asked=True, stale=lambda _, response: response)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
             use_store(cluster, s3.url, **{"advertised.listeners": f"PLAINTEXT://127.0.0.1:{port}"})
@@ -86,6 +86,30 @@ def test_a_topic_that_one_listing_lacks_is_rebuilt(relay):
     assert not list(relay.lacks)
 
 
+def test_a_partition_that_one_response_lacks_is_not_omitted(relay):
+    saved = []
+
+    def describes(request):
+        return request[4:6] == struct.pack(">h", METADATA) and TOPIC.encode() in request
+
+    def save(request, response):
+        saved[:] = [response] if describes(request) else saved
+        return response
+
+    def replay_once(request, response):
+        """With the size of the saved response, and the correlation ID of this one."""
+        return (old := saved.pop())[:4] + response[4:8] + old[8:] if saved and describes(request) else response
+
+    relay.stale = save
+    relay.cli("tiering", "rebuild", "--dry-run")
+    relay.stale = lambda _, response: response
+    relay.cli("topic", "alter", TOPIC, "--partitions", 2)
+    assert saved
+    relay.stale = replay_once
+    assert [(one["partition"], one["problem"]) for one in relay.cli.json("tiering", "rebuild", "--dry-run")["partitions"]] == [
+        (0, ""), (1, "a broker's metadata lacks the partition")]
+
+
 @contextlib.contextmanager
 def waiting_rebuild(s3, relay):
     """The store responds after the block, and the command must then succeed."""
@@ -117,3 +141,13 @@ def test_a_rebuild_ends_if_a_topic_returns_with_fewer_partitions(s3, relay):
         relay.cli("topic", "delete", TOPIC)
         relay.cli("topic", "create", TOPIC, "-c", "remote.storage.enable=true")
         process.send_signal(signal.SIGCONT)
+
+
+@pytest.mark.cluster(start=False, cairn_data_shards=1)
+def test_many_readers_hide_no_partition(cluster, cli, folder):
+    """A status report lists 5,000 readers."""
+    use_store(cluster, f"file://{folder}")
+    cli("topic", "create", TOPIC, "--partitions", 400, "-c", "remote.storage.enable=true")
+    for number in range(15):
+        cli("-X", f"client.id=reader-{number}", "consume", TOPIC, "--idle", 0.2)
+    assert [one["problem"] for one in cli.json("tiering", "rebuild", "--dry-run")["partitions"]] == [""] * 400
