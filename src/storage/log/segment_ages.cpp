@@ -4,6 +4,7 @@
 #include <cairn/base/log.hpp>
 
 #include "segment.hpp"
+#include "segment_inspection.hpp"
 #include "segment_walk.hpp"
 
 namespace cairn::storage {
@@ -11,7 +12,8 @@ namespace cairn::storage {
 namespace {
 
 /// By the batches from the one that holds `from`. Only a whole, valid segment lowers the timestamp.
-runtime::Task<Result<>> correct_age(const PartitionLog& log, std::shared_ptr<Segment> segment,
+/// Corrupt batches may hide a later one, so they are recorded, which makes the age unknown.
+runtime::Task<Result<>> correct_age(PartitionLog& log, std::shared_ptr<Segment> segment,
                                     Offset from) {
   const std::uint64_t generation = log.generation();
   const std::string directory = log.files().directory();
@@ -31,6 +33,10 @@ runtime::Task<Result<>> correct_age(const PartitionLog& log, std::shared_ptr<Seg
       }
     }
     CO_TRY(more, co_await walk.fill());
+  }
+  if (!is_valid || !walk.is_complete()) {
+    SegmentInspection inspection(log, segment);
+    CO_TRY(co_await inspection.run_whole());
   }
   if (segment->deleted || generation != log.generation())
     co_return fail(ErrorCode::offset_not_available, "the segment changed during its check");
@@ -58,7 +64,7 @@ bool has_unchecked_expiry(const Segment& segment, std::int64_t kept_from) {
   return is_dated_by_index(segment) && segment.max_timestamp.timestamp < kept_from && !is_old_file;
 }
 
-runtime::Task<Result<>> check_expiry(const PartitionLog& log, std::shared_ptr<Segment> segment,
+runtime::Task<Result<>> check_expiry(PartitionLog& log, std::shared_ptr<Segment> segment,
                                      std::int64_t kept_from) {
   std::string name = segment->path(log.files().directory(), log::FileKind::segment);
   CO_TRY(const runtime::FileStatus file, co_await log.environment().disk.stat(std::move(name)));
@@ -74,8 +80,7 @@ bool has_unchecked_future(const PartitionLog& log, const Segment& segment) {
          segment.max_timestamp.timestamp > log.environment().now_ms();
 }
 
-runtime::Task<Result<>> check_future_age(const PartitionLog& log,
-                                         std::shared_ptr<Segment> segment) {
+runtime::Task<Result<>> check_future_age(PartitionLog& log, std::shared_ptr<Segment> segment) {
   const log::TimestampOffset indexed = segment->max_timestamp;
   CO_TRY(const auto batch, co_await segment->batch_at(log.files().directory(), indexed.offset));
   if (!batch || batch->largest.timestamp != indexed.timestamp)
@@ -85,7 +90,7 @@ runtime::Task<Result<>> check_future_age(const PartitionLog& log,
   co_return Result<>();
 }
 
-runtime::Task<Result<>> measure_age(const PartitionLog& log, std::shared_ptr<Segment> segment) {
+runtime::Task<Result<>> measure_age(PartitionLog& log, std::shared_ptr<Segment> segment) {
   const Offset from = segment->base_offset;
   return correct_age(log, std::move(segment), from);
 }

@@ -13,13 +13,13 @@ namespace cairn::storage {
 bool has_unchecked_expiry(const Segment& segment, std::int64_t kept_from);
 /// Looks for a batch that the index hides. Reads the whole segment only if its file was written at
 /// or after `kept_from`; else all its records have been stored for long enough.
-runtime::Task<Result<>> check_expiry(const PartitionLog& log, std::shared_ptr<Segment> segment,
+runtime::Task<Result<>> check_expiry(PartitionLog& log, std::shared_ptr<Segment> segment,
                                      std::int64_t kept_from);
 /// Whether a time index from disk dates the segment in the future, which stops retention.
 bool has_unchecked_future(const PartitionLog& log, const Segment& segment);
 /// Reads the whole segment if the batch that the index names has another timestamp.
-runtime::Task<Result<>> check_future_age(const PartitionLog& log, std::shared_ptr<Segment> segment);
+runtime::Task<Result<>> check_future_age(PartitionLog& log, std::shared_ptr<Segment> segment);
 /// Reads the whole segment.
-runtime::Task<Result<>> measure_age(const PartitionLog& log, std::shared_ptr<Segment> segment);
+runtime::Task<Result<>> measure_age(PartitionLog& log, std::shared_ptr<Segment> segment);
 
 }  // namespace cairn::storage

@@ -132,7 +132,9 @@ runtime::Task<Result<>> SegmentInspection::find_start() {
   }
   CO_TRY(const auto indexes, co_await segment_->indexes(log_.files().directory()));
   log::OffsetPosition entry = indexes->offsets.lookup(from_ - 1);
-  for (bool is_nearest = true; entry.position > 0; is_nearest = false) {
+  // The steps double, because each attempt reads a buffer, and every entry may be wrong.
+  for (std::int64_t step = 1; entry.position > 0; step *= 2) {
+    const bool is_nearest = step == 1;
     SegmentWalk walk = walk_from(entry.position);
     CO_TRY(const MaybeStored batch, co_await next_of(walk));
     // Kafka's entry may name the last offset of several batches, which proves less.
@@ -144,7 +146,7 @@ runtime::Task<Result<>> SegmentInspection::find_start() {
       previous_ = batch;
       break;
     }
-    entry = indexes->offsets.lookup(entry.offset - 1);
+    entry = indexes->offsets.lookup(entry.offset - step);
   }
   co_return Result<>();
 }

@@ -12,6 +12,7 @@
 namespace cairn::storage::testing {
 namespace {
 
+constexpr const char* first_segment = "/data/topic-0/00000000000000000000.log";
 constexpr const char* first_offset_index = "/data/topic-0/00000000000000000000.index";
 constexpr const char* first_time_index = "/data/topic-0/00000000000000000000.timeindex";
 
@@ -78,8 +79,9 @@ TEST(WrongIndex, of_offsets_hides_no_recent_record_from_retention_L30) {
   stage.options.retention.retention_ms = 3'600'000;
   stage.options.roll.segment_ms = INT64_MAX / 2;
   ASSERT_TRUE(stage.open());
-  const std::int64_t now = stage.environment().now_ms();
-  for (const std::int64_t time : {std::int64_t{5}, now, std::int64_t{5}, std::int64_t{5}}) {
+  // The record outlives its file's age, so retention reads only from the indexed position on.
+  const std::int64_t soon = stage.environment().now_ms() + 3'000'000;
+  for (const std::int64_t time : {std::int64_t{5}, soon, std::int64_t{5}, std::int64_t{5}}) {
     ASSERT_TRUE(stage.append(make_batch({.timestamp = time})));
   }
   ASSERT_TRUE(stage.run(stage.log()->roll()));
@@ -92,8 +94,33 @@ TEST(WrongIndex, of_offsets_hides_no_recent_record_from_retention_L30) {
   Bytes offsets = stage.machine().content(first_offset_index).value();
   offsets[log::OffsetIndex::entry_size - 1] ^= std::byte{1};
   stage.machine().damage(first_offset_index, offsets);
+  stage.world().run_for(std::chrono::minutes(61));
   stage.log()->set_high_watermark(Offset(4));
   EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
+}
+
+TEST(WrongIndex, of_another_segment_costs_a_fetch_few_reads) {
+  constexpr int batches = 500;
+  Stage stage;
+  stage.options.index_interval_bytes = 1;
+  ASSERT_TRUE(stage.open());
+  for (int i = 0; i < batches; ++i) ASSERT_TRUE(stage.append(make_batch({})));
+  ASSERT_TRUE(stage.run(stage.log()->roll()));
+  stage.reopen();
+  log::OffsetIndex foreign(Offset(0));
+  for (std::uint32_t i = 1; i < batches; ++i) foreign.append(Offset(i), 7 * i);
+  stage.machine().damage(first_offset_index, foreign.encode());
+  int reads = 0;
+  stage.machine().faults().fails = [&reads](std::string_view operation, const std::string&) {
+    reads += operation == "read" ? 1 : 0;
+    return false;
+  };
+  const auto slice = stage.read(Offset(batches - 1));
+  stage.machine().faults().fails = nullptr;
+  ASSERT_TRUE(slice);
+  EXPECT_EQ(slice->next_offset, Offset(batches));
+  EXPECT_GT(reads, 0);
+  EXPECT_LT(reads, batches / 10);
 }
 
 enum class Keys : std::uint8_t { equal, distinct };
@@ -132,6 +159,35 @@ TEST(WrongIndex, of_times_that_has_grown_again_expires_no_recent_record_L30) {
   EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
   stage.world().run_for(std::chrono::minutes(61));
   EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 1U);
+}
+
+TEST(WrongIndex, of_times_expires_no_recent_record_behind_a_corrupt_batch) {
+  Stage stage;
+  stage.options.retention.retention_ms = 3'600'000;
+  ASSERT_NO_FATAL_FAILURE(hide_recent_record(stage));
+  ASSERT_TRUE(stage.append(make_batch({.timestamp = stage.environment().now_ms()})));
+  stage.machine().flip_bit(first_segment, record::layout::magic, 6);
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()).value(), 0U);
+  EXPECT_EQ(stage.log()->damage().first_corrupt(), Offset(0));
+}
+
+TEST(WrongIndex, of_times_expires_nothing_if_the_segment_cannot_be_read) {
+  for (int good_reads = 0;; ++good_reads) {
+    Stage stage;
+    stage.options.retention.retention_ms = 3'600'000;
+    ASSERT_NO_FATAL_FAILURE(hide_recent_record(stage));
+    int left = good_reads;
+    stage.machine().faults().fails = [&left](std::string_view operation, const std::string&) {
+      return operation == "read" && left-- == 0;
+    };
+    const auto deleted = stage.run(stage.log()->delete_old_segments());
+    stage.machine().faults().fails = nullptr;
+    EXPECT_EQ(deleted.value_or(0), 0U) << good_reads;
+    EXPECT_EQ(stage.log()->log_start(), Offset(0)) << good_reads;
+    if (left < 0) continue;
+    EXPECT_GT(good_reads, 0);
+    return;
+  }
 }
 
 TEST(WrongIndex, of_times_is_checked_again_after_a_truncation) {
