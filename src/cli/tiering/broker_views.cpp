@@ -2,6 +2,7 @@
 #include "broker_views.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include <cairn/client/admin.hpp>
 #include <cairn/protocol/messages/describe_configs.hpp>
@@ -23,6 +24,13 @@ runtime::Task<std::vector<Result<typename Request::Response>>> ask_every_broker(
     responses.push_back(std::move(response));
   }
   co_return responses;
+}
+
+protocol::MetadataRequest metadata_request_for(std::string topic) {
+  protocol::MetadataRequest request;
+  request.topics.emplace().emplace_back().name = std::move(topic);
+  request.allow_auto_topic_creation = false;
+  return request;
 }
 
 /// The names of the resources whose `key` has `value` on any broker.
@@ -75,15 +83,34 @@ runtime::Task<KnownTopics> topics_on_any_broker(client::Cluster& cluster) {
 }
 
 runtime::Task<bool> is_unknown_to_all_brokers(client::Cluster& cluster, std::string topic) {
-  protocol::MetadataRequest request;
-  request.topics.emplace().emplace_back().name = std::move(topic);
-  request.allow_auto_topic_creation = false;
+  protocol::MetadataRequest request = metadata_request_for(std::move(topic));
   const auto lacks_topic = [](const Result<protocol::MetadataResponse>& response) {
     return response && !response->topics.empty() &&
            response->topics.front().error_code == ErrorCode::unknown_topic_or_partition;
   };
   const auto responses = co_await ask_every_broker(cluster, std::move(request));
   co_return (!responses.empty() && std::ranges::all_of(responses, lacks_topic));
+}
+
+runtime::Task<Result<std::int64_t>> count_offline_partitions(client::Cluster& cluster,
+                                                             std::string topic) {
+  protocol::MetadataRequest request = metadata_request_for(topic);
+  std::map<std::int32_t, bool> has_leader;
+  const auto responses = co_await ask_every_broker(cluster, std::move(request));
+  for (const auto& response : responses) {
+    if (!response) {
+      co_return fail(
+          response.error().code, "a broker does not respond",
+          fmt::format("a broker does not respond, so {} may still have its leaders ({}); "
+                      "try again once every broker responds or is fenced",
+                      topic, response.error().message()));
+    }
+    for (const auto& described : response->topics) {
+      for (const auto& partition : described.partitions)
+        has_leader[partition.partition_index] |= partition.leader_id != no_broker.value();
+    }
+  }
+  co_return std::ranges::count(std::views::values(has_leader), false);
 }
 
 runtime::Task<bool> is_set_on_any_broker(client::Cluster& cluster, std::string key,

@@ -22,6 +22,7 @@ struct RebuildPlan {
   std::int64_t offline = 0;  // partitions of __remote_log_metadata
   TopicId metadata_id = {};
   std::map<TopicId, std::int64_t> partitions = {};  // the highest count that a broker has reported
+  std::map<BrokerId, std::string> store_errors = {};
 };
 
 /// As each partition's leader has last reported it. A partition without a report has an error.
@@ -29,7 +30,10 @@ using RebuildReports = std::map<TopicPartition, status::TieredPartition>;
 
 runtime::Task<Result<RebuildPlan>> plan_rebuild(client::Admin& admin) {
   CO_TRY(const auto stores, co_await query_stores(admin));
+  RebuildPlan plan;
   for (const auto& [id, store] : stores) {
+    if (!store.error.empty())
+      plan.store_errors[id] = fmt::format("the store fails on broker {}: {}", id, store.error);
     if (store.other_owner.empty()) continue;
     co_return invalid(
         fmt::format("the store belongs to another copy of this cluster ({}), and only its owner "
@@ -38,7 +42,6 @@ runtime::Task<Result<RebuildPlan>> plan_rebuild(client::Admin& admin) {
                     store.other_owner));
   }
   CO_TRY(const std::vector<client::TopicMetadata> topics, co_await admin.list_topics());
-  RebuildPlan plan;
   std::vector<std::string> names, keys(1, "remote.storage.enable");
   for (const client::TopicMetadata& topic : topics) {
     names.push_back(topic.name);
@@ -46,6 +49,10 @@ runtime::Task<Result<RebuildPlan>> plan_rebuild(client::Admin& admin) {
     plan.metadata_id = topic.id;
     plan.offline =
         std::ranges::count(topic.partitions, no_broker, &client::PartitionMetadata::leader);
+  }
+  if (plan.offline > 0) {
+    std::string name(config::remote_metadata_topic);
+    CO_TRY(plan.offline, co_await count_offline_partitions(admin.cluster(), std::move(name)));
   }
   KnownTopics known = co_await topics_on_any_broker(admin.cluster());
   // Only this request fails if the user may not read a topic's settings.
@@ -137,6 +144,8 @@ runtime::Task<Result<>> update_reports(client::Admin& admin, const RebuildPlan& 
       status::TieredPartition& known = reports[{topic.name, partition.index}];
       if (is_rebuilt(known, order) && !order.empty()) continue;
       known = std::move(tiers[partition.index]);
+      if (plan.store_errors.contains(partition.leader))
+        known.error = plan.store_errors.at(partition.leader);
       if (known.rebuild_order != order || order.empty()) known.rebuild_error.clear();
       if (known.restored_segments >= 0) continue;
       known.rebuild_error = partition.leader == no_broker
@@ -191,9 +200,14 @@ runtime::Task<Result<RebuildReports>> follow_rebuild(Session& session, const Glo
 }
 
 std::string rebuild_problem(const status::TieredPartition& one, bool is_planned) {
-  if (!one.rebuild_error.empty() || one.unlisted_from == no_offset) return one.rebuild_error;
-  return fmt::format("the offsets {} to {} {}", one.unlisted_from, one.unlisted_to - 1,
-                     is_planned ? "are not listed" : "have no manifest in the store");
+  if (!one.rebuild_error.empty()) return one.rebuild_error;
+  if (one.unlisted_from != no_offset) {
+    return fmt::format("the offsets {} to {} {}", one.unlisted_from, one.unlisted_to - 1,
+                       is_planned ? "are not listed" : "have no manifest in the store");
+  }
+  if (!is_planned) return "";  // the leader has just read the store and the list
+  if (!one.error.empty()) return one.error;
+  return one.is_counted ? "" : "its leader has not read the remote log metadata yet";
 }
 
 /// Returns the exit code.
@@ -246,6 +260,11 @@ runtime::Task<int> rebuild_metadata(Session& session, Globals globals, RebuildAr
         fmt::format("{} has {} without a leader; start their brokers, or add --replace "
                     "if their disks are lost",
                     config::remote_metadata_topic, counted(plan->offline, "partition")));
+  }
+  if (plan->offline > 0 && !plan->store_errors.empty()) {
+    co_return report("replace the metadata topic", ErrorCode::kafka_storage_error,
+                     fmt::format("only a working store can restore it, and {}",
+                                 plan->store_errors.begin()->second));
   }
   if (plan->offline > 0 && !globals.json)
     say("{} {}\n", arguments.dry_run ? "would replace" : "replacing",

@@ -132,6 +132,15 @@ def test_a_metadata_topic_whose_only_broker_is_lost_is_replaced(s3, cluster, cli
     topic.fill()
     second.kill()
     wait_until(lambda: "--replace" in cli.attempt("tiering", "rebuild", "--dry-run").stderr, "the offline partition")
+
+    def plan():
+        return cli.attempt("tiering", "rebuild", "--replace", "--dry-run")
+    s3.failure = (403, "AccessDenied")
+    restart(cluster.nodes[0])
+    wait_until(lambda: "only a working store" in plan().stderr, "the store's failure")
+    assert "only a working store" in cli.attempt("tiering", "rebuild", "--replace").stderr
+    s3.failure = None
+    assert "1 of them with a problem" in wait_until(lambda: plan().stdout, "a working store")
     assert cli.json("tiering", "rebuild", "--replace")["partitions"][0]["restored_segments"] == 4
     topic.fill(200).expect_records()
 

@@ -60,6 +60,10 @@ def relay(s3, cluster, node):
             server.shutdown()
 
 
+def planned_problems(cli):
+    return [one["problem"] for one in cli.json("tiering", "rebuild", "--dry-run")["partitions"]]
+
+
 def test_a_topic_that_one_response_lacks_is_rebuilt(relay):
     relay.lacks = iter([True])
     assert relay.cli.json("tiering", "rebuild") == {
@@ -101,13 +105,36 @@ def test_a_partition_that_one_response_lacks_is_not_omitted(relay):
         return (old := saved.pop())[:4] + response[4:8] + old[8:] if saved and describes(request) else response
 
     relay.stale = save
-    relay.cli("tiering", "rebuild", "--dry-run")
+    wait_until(lambda: planned_problems(relay.cli) == [""], "the leader's first round")
     relay.stale = lambda _, response: response
     relay.cli("topic", "alter", TOPIC, "--partitions", 2)
     assert saved
     relay.stale = replay_once
-    assert [(one["partition"], one["problem"]) for one in relay.cli.json("tiering", "rebuild", "--dry-run")["partitions"]] == [
-        (0, ""), (1, "a broker's metadata lacks the partition")]
+    assert planned_problems(relay.cli) == ["", "a broker's metadata lacks the partition"]
+
+
+def test_a_leader_that_one_listing_lacks_causes_no_replacement(relay):
+    name, hidden = b"__remote_log_metadata", []
+
+    def hide_leader(request, response):
+        if request[4:6] != struct.pack(">h", METADATA) or name in request or name not in response:
+            return response
+        # The topic's ID, its flag, the array's length, and the first partition's error code and index precede the leader.
+        hidden.append(at := response.index(name) + len(name) + 16 + 1 + 1 + 2 + 4)
+        return response[:at] + struct.pack(">i", -1) + response[at + 4:]
+
+    relay.cli("tiering", "rebuild")
+    relay.stale = hide_leader
+    assert "replacing" not in relay.cli("tiering", "rebuild", "--replace")
+    assert hidden
+
+
+def test_a_dry_run_reports_a_failing_store(s3, cluster, cli):
+    use_store(cluster, s3.url)
+    topic = TieredTopic(cluster, cli).fill()
+    s3.failure = (403, "AccessDenied")
+    topic.write(200)
+    wait_until(lambda: "the store fails on broker 1" in planned_problems(cli)[0], "the store's failure")
 
 
 @contextlib.contextmanager
@@ -150,4 +177,5 @@ def test_many_readers_hide_no_partition(cluster, cli, folder):
     cli("topic", "create", TOPIC, "--partitions", 400, "-c", "remote.storage.enable=true")
     for number in range(15):
         cli("-X", f"client.id=reader-{number}", "consume", TOPIC, "--idle", 0.2)
-    assert [one["problem"] for one in cli.json("tiering", "rebuild", "--dry-run")["partitions"]] == [""] * 400
+    cli("tiering", "rebuild")
+    assert planned_problems(cli) == [""] * 400
