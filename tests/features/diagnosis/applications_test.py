@@ -70,7 +70,7 @@ def stage_lookalikes(apps):
     manual = {"enable_auto_commit": False}
     apps.read("waiting-db", ["busy"], retry_where(lambda message: message.offset() == 3), **manual)
     apps.read("choking", ["busy"], retry_where(lambda message: (message.partition(), message.offset()) == (0, 3)), **manual)
-    apps.read("hanging", ["busy"], lambda _, message: message.offset() == 20 and apps.ended.wait())
+    apps.read("hanging", ["busy"], lambda _, message: message.offset() == 20 and apps.ended.wait(), max_poll_interval_ms=A_DAY_MS)
     apps.read("sinking", ["busy"], commit_once, **manual)
     apps.read("reloading", ["poison"], reload, **manual)
     apps.read("pausing", ["busy"], lambda consumer, _: consumer.pause(consumer.assignment()), **manual)
