@@ -20,7 +20,6 @@ void Node::become_leader(std::vector<BrokerId> granting, Instant now) {
   pending_.clear();
   campaigns_ = {};
   role_ = std::move(leader);
-  high_watermark_ = std::max(high_watermark_, no_offset);
   persist();
   output_.leading = true;
 
@@ -101,6 +100,12 @@ void Node::update_high_watermark(Instant now) {
   high_watermark_ = committed;
   output_.high_watermark = committed;
   wake_parked(now);
+}
+
+/// -1 until this leader's first batch is committed. Until then, a follower may know a higher value
+/// from the previous leader, and Kafka exits if a response lowers its high watermark.
+Offset Node::reported_high_watermark() const {
+  return high_watermark_ > std::get<Leader>(role_).epoch_start ? high_watermark_ : no_offset;
 }
 
 /// A voter's, where id and directory say so; else that of an observer, which is new at its first
@@ -187,7 +192,7 @@ void Node::wake_parked(Instant now) {
   std::vector<ParkedFetch> still;
   for (ParkedFetch& parked : leader.parked) {
     const bool has_records = parked.request.fetch_offset < log_end_;
-    const bool has_news = parked.request.high_watermark < high_watermark_;
+    const bool has_news = parked.request.high_watermark < reported_high_watermark();
     if (!has_records && !has_news && now < parked.deadline) {
       still.push_back(std::move(parked));
       continue;

@@ -175,7 +175,7 @@ std::optional<FetchResponse> Node::on(std::uint64_t number, const FetchRequest& 
   response = answer_fetch(request, now);
   const bool nothing_new = !response.diverging && !response.snapshot &&
                            request.fetch_offset >= log_end_ &&
-                           request.high_watermark >= high_watermark_;
+                           request.high_watermark >= response.high_watermark;
   if (nothing_new && request.max_wait > Duration(0) && is_leader()) {
     std::get<Leader>(role_).parked.push_back({number, request, now + request.max_wait});
     return std::nullopt;
@@ -207,7 +207,7 @@ FetchResponse Node::answer_fetch(const FetchRequest& request, Instant now) {
     if (!is_leader()) return response;
     response.read_from = offset;
   }
-  response.high_watermark = high_watermark_;
+  response.high_watermark = reported_high_watermark();
   return response;
 }
 

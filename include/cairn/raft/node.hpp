@@ -76,7 +76,7 @@ class Node {
   Offset log_end() const { return log_end_; }
   LogPosition last() const { return {last_epoch(), log_end_}; }
   std::uint64_t generation() const { return generation_; }
-  /// -1 until the first commit in this epoch is known.
+  /// The highest that this node has known in any epoch since its start; -1 before that.
   Offset high_watermark() const { return high_watermark_; }
   const VoterSet& voters() const;
   /// Where the record stands that says so; -1: not in the log.
@@ -165,6 +165,7 @@ class Node {
   Instant check_quorum_at(Instant now) const;
   void check_quorum(Instant now);
   void update_high_watermark(Instant now);
+  Offset reported_high_watermark() const;
   void update_voters_after_truncation();
   Progress& progress_of(const ReplicaKey& replica);
   void forget_silent_observers(Instant now);
