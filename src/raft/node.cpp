@@ -37,12 +37,14 @@ Node::Node(Settings settings, Startup startup, Random random, Instant now)
 Output Node::start(Instant now) {
   const ElectionState stored = durable_;
   const bool may_vote = may_campaign();
+  // A candidacy in an epoch that has a winner cannot succeed, and voters reject it as invalid.
+  const bool has_winner = stored.leader || stored.epoch == last_epoch();
   if (stored.epoch < last_epoch()) {
     become_unattached(last_epoch(), std::nullopt, std::nullopt, now);
   } else if (may_vote && stored.leader == settings_.self.id) {
     epoch_ = stored.epoch;
     become_resigned(now);
-  } else if (may_vote && stored.voted == settings_.self) {
+  } else if (may_vote && stored.voted == settings_.self && !has_winner) {
     epoch_ = stored.epoch - 1;  // become_candidate raises it again
     become_candidate(now);
   } else if (stored.leader == settings_.self.id) {  // it led, and is no voter any more

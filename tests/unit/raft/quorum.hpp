@@ -12,6 +12,7 @@
 
 #include <cairn/raft/node.hpp>
 
+#include "kafka_rules.hpp"
 #include "member.hpp"
 
 namespace cairn::raft::testing {
@@ -185,6 +186,7 @@ class Quorum {
     const std::uint64_t packet_id = member.waiting.at(reply.number);
     member.waiting.erase(reply.number);
     const auto origin = origins_.at(packet_id);
+    kafka_rules_.check(requests_.extract(packet_id).mapped(), member, reply.response);
     Packet packet{next_id_++, member.key.id, origin.first, origin.second, {}, {}, {}};
     if (auto* fetch = std::get_if<FetchResponse>(&reply.response); fetch != nullptr) {
       if (fetch->read_from) {
@@ -205,6 +207,7 @@ class Quorum {
     if (packet.request) {
       origins_[packet.id] = {packet.from, packet.number};
       to.waiting[packet.id] = packet.id;
+      requests_.emplace(packet.id, *packet.request);
       carry_out(packet.to, to.node->step(packet.id, *packet.request, now_));
     } else {
       arriving_ = std::move(packet.entries);
@@ -241,6 +244,8 @@ class Quorum {
   std::vector<Packet> packets_;
   std::vector<Entry> arriving_;
   std::map<std::uint64_t, std::pair<BrokerId, std::uint64_t>> origins_;
+  std::map<std::uint64_t, Request> requests_;  // delivered and not answered, by packet
+  KafkaRules kafka_rules_;
   std::set<BrokerId> cut_;
   std::uint64_t next_id_ = 1;
   std::map<Epoch, BrokerId> leaders_;
