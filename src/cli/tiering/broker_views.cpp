@@ -105,10 +105,14 @@ runtime::Task<Result<std::int64_t>> count_offline_partitions(client::Cluster& cl
                       "try again once every broker responds or is fenced",
                       topic, response.error().message()));
     }
-    for (const auto& described : response->topics) {
-      for (const auto& partition : described.partitions)
-        has_leader[partition.partition_index] |= partition.leader_id != no_broker.value();
+    if (response->topics.empty() || response->topics.front().partitions.empty()) {
+      co_return fail(ErrorCode::leader_not_available, "a broker does not describe the topic",
+                     fmt::format("a broker does not describe {}, so it may still have its "
+                                 "leaders; try again once every broker has the current metadata",
+                                 topic));
     }
+    for (const auto& partition : response->topics.front().partitions)
+      has_leader[partition.partition_index] |= partition.leader_id != no_broker.value();
   }
   co_return std::ranges::count(std::views::values(has_leader), false);
 }

@@ -20,7 +20,8 @@ struct KnownTopics {
 runtime::Task<KnownTopics> topics_on_any_broker(client::Cluster& cluster);
 /// Whether every broker responds, and lacks the topic.
 runtime::Task<bool> is_unknown_to_all_brokers(client::Cluster& cluster, std::string topic);
-/// Counts the partitions for which no broker knows a leader. Fails if a broker does not respond.
+/// Counts the partitions for which no broker knows a leader. Fails if a broker does not respond,
+/// or does not describe the topic.
 runtime::Task<Result<std::int64_t>> count_offline_partitions(client::Cluster& cluster,
                                                              std::string topic);
 /// Whether any responding broker has this value for a cluster-wide key.

@@ -17,19 +17,22 @@ runtime::Task<Result<>> set_tiering_order(client::Admin& admin, std::string_view
   co_return fail(result.error, "the request was rejected", result.message);
 }
 
-runtime::Task<Result<std::map<BrokerId, status::RemoteStore>>> query_stores(client::Admin& admin) {
+runtime::Task<Result<StoreReports>> query_stores(client::Admin& admin) {
   CO_TRY(const auto cluster, co_await admin.describe_cluster());
   CO_TRY(co_await admin.cluster().refresh(admin.cluster().api_deadline()));  // for the addresses
-  std::map<BrokerId, status::RemoteStore> stores;
-  std::optional<Error> error;
+  StoreReports reports;
   for (const client::BrokerNode& broker : cluster.brokers) {
     std::vector<std::string> keys(1, std::string(config::status_node_key));
     const auto report = co_await survey::query_report(admin.cluster(), broker.id, std::move(keys));
-    if (!report) error = report.error();
-    if (report && !report->remote_stores.empty()) stores[broker.id] = report->remote_stores.front();
+    if (!report) {
+      reports.failed_queries.emplace(broker.id, report.error());
+    } else if (!report->remote_stores.empty()) {
+      reports.stores[broker.id] = report->remote_stores.front();
+    }
   }
-  if (!stores.empty()) co_return stores;
-  if (error) co_return std::unexpected(*error);
+  if (!reports.stores.empty()) co_return reports;
+  if (!reports.failed_queries.empty())
+    co_return std::unexpected(reports.failed_queries.begin()->second);
   co_return invalid(
       "no broker reports a remote store; the command needs Cairn brokers with "
       "cairn.remote.storage.url, and the DescribeConfigs permission on the cluster");

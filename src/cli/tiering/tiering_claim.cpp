@@ -24,7 +24,8 @@ runtime::Task<Result<Stores>> await_claim(Session& session, client::Admin& admin
                                           std::int64_t claim) {
   runtime::Clock& clock = session.shard.clock();
   for (const Instant deadline = clock.now() + std::chrono::seconds(30);;) {
-    CO_TRY(Stores stores, co_await query_stores(admin));
+    CO_TRY(const StoreReports reports, co_await query_stores(admin));
+    const Stores& stores = reports.stores;
     const auto late = std::ranges::find_if(stores, [claim](const auto& one) {
       return one.second.has_lost_mark ? claim > 0 : one.second.claim < claim;
     });

@@ -16,7 +16,13 @@ void add_tiering_claim(CLI::App& tiering, Program& program);
 /// Sets a cluster-wide key, or removes it.
 runtime::Task<Result<>> set_tiering_order(client::Admin& admin, std::string_view key,
                                           std::optional<std::string> value);
-/// Of the brokers that respond and have a store. Fails if there is none.
-runtime::Task<Result<std::map<BrokerId, status::RemoteStore>>> query_stores(client::Admin& admin);
+
+struct StoreReports {
+  std::map<BrokerId, status::RemoteStore> stores;  // of the brokers that respond and have a store
+  std::map<BrokerId, Error> failed_queries;
+};
+
+/// Fails if no broker reports a store.
+runtime::Task<Result<StoreReports>> query_stores(client::Admin& admin);
 
 }  // namespace cairn::cli

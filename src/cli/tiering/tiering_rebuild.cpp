@@ -29,9 +29,13 @@ struct RebuildPlan {
 using RebuildReports = std::map<TopicPartition, status::TieredPartition>;
 
 runtime::Task<Result<RebuildPlan>> plan_rebuild(client::Admin& admin) {
-  CO_TRY(const auto stores, co_await query_stores(admin));
+  CO_TRY(const StoreReports reports, co_await query_stores(admin));
   RebuildPlan plan;
-  for (const auto& [id, store] : stores) {
+  for (const auto& [id, error] : reports.failed_queries) {
+    plan.store_errors[id] =
+        fmt::format("broker {} does not report on its store: {}", id, error.message());
+  }
+  for (const auto& [id, store] : reports.stores) {
     if (!store.error.empty())
       plan.store_errors[id] = fmt::format("the store fails on broker {}: {}", id, store.error);
     if (store.other_owner.empty()) continue;

@@ -15,11 +15,13 @@ from tiered_topics import TieredTopic, use_store
 
 from cairn_process import free_port
 from command_line import Cli
+from resizing import new_node
 from waiting import WAIT_SECONDS, wait_until
 from wire import DESCRIBE_CONFIGS, METADATA
 
-pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(40)]
+pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(60)]
 TOPIC = "lagging"
+REMOTE_METADATA = "__remote_log_metadata"
 ORDER = "cairn.remote.storage.rebuild"
 
 
@@ -47,17 +49,22 @@ class ForgettingRelay(socketserver.StreamRequestHandler):
 
 
 @pytest.fixture
-def relay(s3, cluster, node):
+def idle_relay(node):
     with socketserver.ThreadingTCPServer(("127.0.0.1", port := free_port()), ForgettingRelay) as server:
         vars(server).update(daemon_threads=True, node=("127.0.0.1", node.port), lacks=iter(()), cli=Cli(f"127.0.0.1:{port}"),
                             name=TOPIC.encode(), request=METADATA, is_asked=True, stale=lambda _, response: response)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
-            use_store(cluster, s3.url, **{"advertised.listeners": f"PLAINTEXT://127.0.0.1:{port}"})
-            TieredTopic(cluster, server.cli, name=TOPIC)
             yield server
         finally:
             server.shutdown()
+
+
+@pytest.fixture
+def relay(s3, cluster, idle_relay):
+    use_store(cluster, s3.url, **{"advertised.listeners": f"PLAINTEXT://127.0.0.1:{idle_relay.server_address[1]}"})
+    TieredTopic(cluster, idle_relay.cli, name=TOPIC)
+    return idle_relay
 
 
 def planned_problems(cli):
@@ -114,7 +121,7 @@ def test_a_partition_that_one_response_lacks_is_not_omitted(relay):
 
 
 def test_a_leader_that_one_listing_lacks_causes_no_replacement(relay):
-    name, hidden = b"__remote_log_metadata", []
+    name, hidden = REMOTE_METADATA.encode(), []
 
     def hide_leader(request, response):
         if request[4:6] != struct.pack(">h", METADATA) or name in request or name not in response:
@@ -127,6 +134,40 @@ def test_a_leader_that_one_listing_lacks_causes_no_replacement(relay):
     relay.stale = hide_leader
     assert "replacing" not in relay.cli("tiering", "rebuild", "--replace")
     assert hidden
+
+
+@pytest.fixture
+def lost_metadata(s3, cluster, idle_relay):
+    """Broker 1 is behind the relay, broker 2 is not, and broker 3 had the only replica of the remote log metadata."""
+    use_store(cluster, s3.url, **{"advertised.listeners": f"PLAINTEXT://127.0.0.1:{idle_relay.server_address[1]}",
+                                  "rlmm.config.remote.log.metadata.topic.replication.factor": 1})
+    new_node(cluster).start()
+    (third := new_node(cluster)).start()
+    idle_relay.cli("topic", "create", REMOTE_METADATA, "--assign", "3", "-c", "retention.ms=-1")
+    third.kill()
+    wait_until(lambda: "would replace" in idle_relay.cli.attempt("--timeout", 2, "tiering", "rebuild", "--replace", "--dry-run").stdout,
+               "the offline partition")
+    return idle_relay
+
+
+def refusal_to_replace(cli):
+    done = cli.attempt("tiering", "rebuild", "--replace")
+    assert done.returncode == 1 and "replacing" not in done.stdout, done
+    return done.stderr
+
+
+def test_a_broker_that_lacks_the_metadata_topic_prevents_its_replacement(lost_metadata):
+    lost_metadata.name, lost_metadata.lacks = REMOTE_METADATA.encode(), itertools.repeat(True)
+    assert f"a broker does not describe {REMOTE_METADATA}" in refusal_to_replace(lost_metadata.cli)
+
+
+def test_a_broker_without_a_status_report_prevents_the_replacement(lost_metadata):
+    def reject_report(request, response):
+        """The error code follows the header, the throttle time and the array's length."""
+        return response[:14] + struct.pack(">h", -1) + response[16:] if b"cairn.status.node" in request else response
+
+    lost_metadata.stale = reject_report
+    assert "broker 1 does not report on its store" in refusal_to_replace(lost_metadata.cli)
 
 
 def test_a_dry_run_reports_a_failing_store(s3, cluster, cli):
