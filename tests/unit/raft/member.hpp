@@ -60,6 +60,19 @@ inline Settings settings_of(const Member& member) {
   return settings;
 }
 
+/// What the member's node reads from its disk.
+inline Startup startup_of(const Member& member, const VoterSet& initial_voters) {
+  Startup startup;
+  startup.election = member.durable;
+  startup.log_end = member.log.empty() ? Offset(0) : member.log.back().next;
+  startup.voters = {{no_offset, initial_voters}};
+  for (const Entry& entry : member.log) {
+    startup.epochs.assign(entry.epoch, entry.base);
+    if (entry.voters) startup.voters.emplace_back(entry.base, *entry.voters);
+  }
+  return startup;
+}
+
 struct Packet {
   std::uint64_t id = 0;
   BrokerId from, to;

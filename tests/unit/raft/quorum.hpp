@@ -39,17 +39,9 @@ class Quorum {
     Member& member = members_.at(id);
     while (!member.log.empty() && member.log.back().next > member.durable_end)
       member.log.pop_back();
-    Startup startup;
-    startup.election = member.durable;
-    startup.log_end = end_of(member);
-    startup.voters = {{no_offset, voters_}};
-    for (const Entry& entry : member.log) {
-      startup.epochs.assign(entry.epoch, entry.base);
-      if (entry.voters) startup.voters.push_back({entry.base, *entry.voters});
-    }
     member.waiting.clear();
-    member.node =
-        std::make_unique<Node>(settings_of(member), std::move(startup), random_.fork(), now_);
+    member.node = std::make_unique<Node>(settings_of(member), startup_of(member, voters_),
+                                         random_.fork(), now_);
     carry_out(id, member.node->start(now_));
   }
   void stop(BrokerId id) { members_.at(id).node.reset(); }
